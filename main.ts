@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { CommandTable } from "./src/core/cli/command.ts";
+import type { CommandTable } from "./src/cli/command.ts";
 import { startUp } from "./src/app/cli/start_up.ts";
-import { isProbe, runProbeAndExit } from "./src/lab/host/check/probe_channel.ts";
-import { isGuard, runGuardAndExit } from "./src/token_ring/host/guard/guard_channel.ts";
+import { isProbe, runProbeAndExit } from "./src/lab/host/check/probe_entry.ts";
+import { isGuard, runGuardAndExit } from "./src/token_ring/host/guard/guard_entry.ts";
 
 /** All commands. Each is loaded only when it is needed, which keeps the others fast. */
 export const COMMANDS: CommandTable = {
@@ -21,27 +21,27 @@ export const COMMANDS: CommandTable = {
   },
   "manager": {
     brief: "Run the group manager, where processes register",
-    load: () => import("./src/multicast/cli/manager_command.ts"),
+    load: () => import("./src/manager/cli/manager_command.ts"),
   },
   "manager list": {
     brief: "List the registered processes",
-    load: () => import("./src/multicast/cli/manager_list_command.ts"),
+    load: () => import("./src/manager/cli/manager_list_command.ts"),
   },
   "peer": {
     brief: "Run a process of the group",
-    load: () => import("./src/multicast/cli/peer_command.ts"),
+    load: () => import("./src/peer/cli/peer_command.ts"),
   },
   "compare": {
     brief: "Run the registered processes and judge their logs",
-    load: () => import("./src/multicast/cli/compare_command.ts"),
+    load: () => import("./src/compare/cli/compare_command.ts"),
   },
   "judge": {
     brief: "Say whether a store answered as if there were one copy",
-    load: () => import("./src/multicast/cli/judge_command.ts"),
+    load: () => import("./src/judge/cli/judge_command.ts"),
   },
   "test": {
     brief: "Run anybody's program under faults, and judge it",
-    load: () => import("./src/trial/cli/test_command.ts"),
+    load: () => import("./src/tester/cli/test_command.ts"),
   },
   "chat": {
     brief: "Chat, with every line in the same order for everyone",
@@ -61,39 +61,39 @@ export const COMMANDS: CommandTable = {
   },
   "coordinator": {
     brief: "Store and deliver the messages of a persistent multicast",
-    load: () => import("./src/persistent/cli/coordinator_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_command.ts"),
   },
   "coordinator status": {
     brief: "List its members and their backlogs",
-    load: () => import("./src/persistent/cli/coordinator_status_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_status_command.ts"),
   },
   "coordinator remove": {
     brief: "Remove a member that won't come back",
-    load: () => import("./src/persistent/cli/coordinator_remove_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_remove_command.ts"),
   },
   "coordinator backup": {
     brief: "Back up its store while it runs",
-    load: () => import("./src/persistent/cli/coordinator_backup_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_backup_command.ts"),
   },
   "coordinator restore": {
     brief: "Make its store from a backup",
-    load: () => import("./src/persistent/cli/coordinator_restore_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_restore_command.ts"),
   },
   "coordinator check": {
     brief: "Check its store, or repair it",
-    load: () => import("./src/persistent/cli/coordinator_check_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_check_command.ts"),
   },
   "coordinator migrate": {
     brief: "Copy its store to NATS, or back",
-    load: () => import("./src/persistent/cli/coordinator_migrate_command.ts"),
+    load: () => import("./src/coordinator/cli/coordinator_migrate_command.ts"),
   },
   "participant": {
     brief: "Take part in a persistent multicast, and catch up",
-    load: () => import("./src/persistent/cli/participant_command.ts"),
+    load: () => import("./src/participant/cli/participant_command.ts"),
   },
   "log": {
     brief: "Print the messages in a participant's log",
-    load: () => import("./src/persistent/cli/log_command.ts"),
+    load: () => import("./src/participant/cli/log_command.ts"),
   },
   "tokenring": {
     brief: "Pass a token around, and run commands under its lock",
@@ -133,7 +133,7 @@ export const COMMANDS: CommandTable = {
   },
   "secret": {
     brief: "Make a secret that closes a group to strangers",
-    load: () => import("./src/core/cli/secret_command.ts"),
+    load: () => import("./src/cli/secret_command.ts"),
   },
   "report": {
     brief: "Make a page with pictures from the logs of runs",

@@ -12,9 +12,9 @@
  */
 
 import { parseArgs } from "node:util";
-import { pause } from "../src/core/host/pause.ts";
-import { RequestStream } from "../src/persistent/host/request_stream.ts";
-import { formatTable } from "../src/report/table.ts";
+import { pause } from "../src/os/pause.ts";
+import { RequestStream } from "../src/participant/host/request_stream.ts";
+import { formatTable } from "../src/base/table.ts";
 import { NatsCluster } from "../tests/persistent/nats_cluster.ts";
 import { write } from "./peers/output.ts";
 import { BacklogGroup } from "./peers/persistent/backlog_group.ts";

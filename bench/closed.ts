@@ -8,11 +8,11 @@
  */
 
 import { parseArgs } from "node:util";
-import { Authenticator } from "../src/core/host/door.ts";
-import { newSecret, readSecretFile } from "../src/core/host/secret_file.ts";
-import { selfCommand } from "../src/core/host/self_command.ts";
-import { Initiator, respond } from "../src/core/wire/sealing/noise.ts";
-import { RequestStream } from "../src/persistent/host/request_stream.ts";
+import { Authenticator } from "../src/net/authenticator.ts";
+import { newSecret, readSecretFile } from "../src/net/secret_file.ts";
+import { selfCommand } from "../src/os/self_command.ts";
+import { Initiator, respond } from "../src/codec/encryption/noise.ts";
+import { RequestStream } from "../src/participant/host/request_stream.ts";
 import { corosync } from "./peers/corosync.ts";
 import { installed } from "./peers/installed.ts";
 import { type Contender, type Measurement, median, type Result } from "./peers/measurement.ts";

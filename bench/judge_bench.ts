@@ -8,9 +8,9 @@
  * @module
  */
 
-import { checkRun } from "../src/multicast/checkers/judge.ts";
-import { Journal } from "../src/core/history/journal.ts";
-import type { Run } from "../src/core/history/run.ts";
+import { checkRun } from "../src/multicast/checkers/check_run.ts";
+import { Journal } from "../src/history/journal.ts";
+import type { Run } from "../src/history/run.ts";
 
 const DELIVERIES = 1_000_000;
 

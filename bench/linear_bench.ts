@@ -9,9 +9,9 @@
  * @module
  */
 
-import { Random } from "../src/core/protocol/random.ts";
-import { checkLinearizability } from "../src/multicast/checkers/linearizability.ts";
-import type { Operation, OperationKind } from "../src/multicast/history/operation.ts";
+import { Random } from "../src/base/random.ts";
+import { checkLinearizability } from "../src/judge/checkers/linearizability.ts";
+import type { Operation, OperationKind } from "../src/judge/history/operation.ts";
 
 interface Load {
   readonly operations: number;

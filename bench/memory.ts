@@ -12,8 +12,8 @@
  * @module
  */
 
-import { selfCommand } from "../src/core/host/self_command.ts";
-import { ORDERS } from "../src/core/protocol/process.ts";
+import { selfCommand } from "../src/os/self_command.ts";
+import { ORDERS } from "../src/base/process.ts";
 import { write } from "./peers/output.ts";
 
 const POLL_MS = 100;

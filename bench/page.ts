@@ -13,7 +13,7 @@ import { pathToFileURL } from "node:url";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { CHROMIUM_ARGS, findChromium } from "../scripts/chromium.ts";
 import { runCommand } from "../scripts/command.ts";
-import { selfCommand } from "../src/core/host/self_command.ts";
+import { selfCommand } from "../src/os/self_command.ts";
 
 const CASES = [
   { name: "6 peers, 50 messages, five orders", args: "--peers 6 --messages 50" },

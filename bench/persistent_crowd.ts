@@ -11,8 +11,8 @@
  */
 
 import { parseArgs } from "node:util";
-import { RequestStream } from "../src/persistent/host/request_stream.ts";
-import { selfCommand } from "../src/core/host/self_command.ts";
+import { RequestStream } from "../src/participant/host/request_stream.ts";
+import { selfCommand } from "../src/os/self_command.ts";
 import { linesOf } from "./peers/persistent/lines.ts";
 
 async function main(participants: number, messages: number, intervalMs: number): Promise<void> {

@@ -20,7 +20,7 @@ import type {
 import { REPLICATION_LIMITS } from "../src/persistent/protocol/replication/limits.ts";
 import type { Call } from "../src/persistent/protocol/replication/tasks.ts";
 import { encodeEntry } from "../src/persistent/wire/stored_data.ts";
-import { formatTable } from "../src/report/table.ts";
+import { formatTable } from "../src/base/table.ts";
 import { type Actor, Stage } from "../tests/persistent/protocol/replication/stage.ts";
 
 const BACKLOG_BYTES = 1e12;

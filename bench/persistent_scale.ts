@@ -13,9 +13,9 @@
 
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { pause } from "../src/core/host/pause.ts";
-import { ParticipantHost } from "../src/persistent/host/participant_host.ts";
-import { RequestStream } from "../src/persistent/host/request_stream.ts";
+import { pause } from "../src/os/pause.ts";
+import { ParticipantHost } from "../src/participant/host/participant_host.ts";
+import { RequestStream } from "../src/participant/host/request_stream.ts";
 import { write } from "./peers/output.ts";
 import { BacklogGroup } from "./peers/persistent/backlog_group.ts";
 import { endServer } from "./peers/persistent/broker.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 
-import { selfCommand } from "../src/core/host/self_command.ts";
+import { selfCommand } from "../src/os/self_command.ts";
 import { write } from "./peers/output.ts";
 
 interface Case {

@@ -8,7 +8,7 @@
 
 import { fileURLToPath } from "node:url";
 import { percentiles } from "../src/multicast/history/latencies.ts";
-import type { RunSummary } from "../src/trial/report/trial_summary.ts";
+import type { RunSummary } from "../src/tester/report/run_summary.ts";
 import { median } from "./peers/measurement.ts";
 import { write } from "./peers/output.ts";
 

@@ -67,7 +67,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   replicated: {
     description: "the same with three coordinators on three NATS servers, and 100 kills",
-    args: [...RUN, "tests/persistent/cli/replicated_kills.ts"],
+    args: [...RUN, "tests/coordinator/cli/replicated_kills.ts"],
   },
   churn: {
     description: "ordered multicast under load, with 200 kills and restarts",
@@ -87,7 +87,7 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
   },
   programs: {
     description: "each correct program of examples/16_test under faults, with 50 seeds",
-    args: [...TEST, "tests/trial/cli/right_programs_test.ts"],
+    args: [...TEST, "tests/tester/cli/right_programs_test.ts"],
     env: { MPCOMM_EFFORT: "50" },
   },
 };

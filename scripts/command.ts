@@ -4,7 +4,7 @@
  * @module
  */
 
-import { pause } from "../src/core/host/pause.ts";
+import { pause } from "../src/os/pause.ts";
 
 /** How a command ended. */
 export interface Outcome {

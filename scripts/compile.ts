@@ -16,7 +16,7 @@ import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import config from "../deno.json" with { type: "json" };
-import { BUNDLE_FLAGS } from "../src/core/host/self_command.ts";
+import { BUNDLE_FLAGS } from "../src/os/self_command.ts";
 import { runCommand } from "./command.ts";
 import { readOptions, runScript, UsageError, waitMillis } from "./command_line.ts";
 import { denoCompile } from "./deno_compile.ts";

@@ -18,7 +18,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import config from "../deno.json" with { type: "json" };
-import { BUNDLE_FLAGS } from "../src/core/host/self_command.ts";
+import { BUNDLE_FLAGS } from "../src/os/self_command.ts";
 import { bundle } from "./bundle.ts";
 import { runScript } from "./command_line.ts";
 import { describeCommit } from "./commit.ts";

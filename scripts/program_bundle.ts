@@ -16,7 +16,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 /** mpcomm's main module. */
 export const MAIN: string = join(ROOT, "main.ts");
 
-/** Where the commit goes, after its day, in `src/core/cli/version.ts`. */
+/** Where the commit goes, after its day, in `src/cli/version.ts`. */
 const PLACEHOLDER = "@MPCOMM_COMMIT@";
 
 /**

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type Browser, chromium, type Page } from "playwright-core";
-import { selfCommand } from "../src/core/host/self_command.ts";
+import { selfCommand } from "../src/os/self_command.ts";
 import { CHROMIUM_ARGS, findChromium } from "./chromium.ts";
 import { reason, runCommand } from "./command.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { CERTIFICATE_VARIABLES, RUNTIME_VARIABLES } from "../src/core/host/runtime_variables.ts";
-import { SECURE_FOLDER } from "../src/core/host/secure_folder.ts";
+import { CERTIFICATE_VARIABLES, RUNTIME_VARIABLES } from "../src/os/runtime_variables.ts";
+import { SECURE_FOLDER } from "../src/os/secure_folder.ts";
 
 /** Reads the template `name`, with what all of them share in its place. */
 export async function readTemplate(name: string): Promise<string> {

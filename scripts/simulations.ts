@@ -12,8 +12,8 @@
  */
 
 import process from "node:process";
-import { ORDERS } from "../src/core/protocol/process.ts";
-import { selfCommand } from "../src/core/host/self_command.ts";
+import { ORDERS } from "../src/base/process.ts";
+import { selfCommand } from "../src/os/self_command.ts";
 
 /** How many runs each campaign has before the next one has its turn, if that goes on for ever. */
 const RUNS = "2000";

@@ -5,7 +5,7 @@ trap '' USR1
 
 @SECURE_FOLDER@
 
-# The following functions write the variables that src/core/host/environment.ts reads.
+# The following functions write the variables that src/os/environment.ts reads.
 
 export MPCOMM_OWN_VARIABLES=
 

@@ -57,7 +57,7 @@ const ALLOWED: [path: string, code: string][] = [
   ["src/chat/cli/a.ts", `import { a } from "../checkers/a.ts"; export * from "../report/a.ts";`],
   ["src/core/cli/values/a.ts", `import { a } from "../b.ts"; import { b } from "../../host/b.ts";`],
   ["src/core/cli/a.ts", `import { run } from "@optique/run"; import process from "node:process";`],
-  ["src/core/cli/version.ts", `import config from "../../../deno.json" with { type: "json" };`],
+  ["src/cli/version.ts", `import config from "../../../deno.json" with { type: "json" };`],
   ["src/chat/host/a.ts", `import { a } from "../wire/a.ts"; import { b } from "../protocol/b.ts";`],
   ["src/chat/simulator/a.ts", `import { a } from "../history/a.ts"; await import("../wire/a.ts");`],
   ["src/chat/checkers/a.ts", `import { a } from "../history/a.ts";`],

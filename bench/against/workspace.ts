@@ -6,7 +6,7 @@
  */
 
 import { rmSync } from "node:fs";
-import type { Millis } from "../../src/core/protocol/process.ts";
+import type { Millis } from "../../src/base/process.ts";
 
 const SIGNAL_EXIT_CODES = [["SIGHUP", 129], ["SIGINT", 130], ["SIGTERM", 143]] as const;
 

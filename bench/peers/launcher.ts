@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { SelfCommand } from "../../src/core/host/self_command.ts";
+import type { SelfCommand } from "../../src/os/self_command.ts";
 
 /** Returns the command that starts mpcomm with these arguments. */
 export type Launcher = (args: readonly string[]) => SelfCommand;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { pause } from "../../src/core/host/pause.ts";
+import { pause } from "../../src/os/pause.ts";
 
 /** One thing to measure: a group, and how its members multicast. */
 export interface Measurement {

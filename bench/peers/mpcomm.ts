@@ -5,7 +5,7 @@
  */
 
 import type { RunEvent } from "../../src/report/run_event.ts";
-import { selfCommand } from "../../src/core/host/self_command.ts";
+import { selfCommand } from "../../src/os/self_command.ts";
 import type { Launcher } from "./launcher.ts";
 import type { Contender, Measurement, Outcome } from "./measurement.ts";
 

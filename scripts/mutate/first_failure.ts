@@ -6,7 +6,7 @@
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { EXIT_USAGE } from "../../src/core/cli/exit_codes.ts";
+import { EXIT_USAGE } from "../../src/cli/exit_codes.ts";
 import { reason } from "../command.ts";
 import { UsageError } from "../command_line.ts";
 

@@ -6,7 +6,7 @@
  */
 
 import { dirname, join } from "node:path";
-import { BUNDLE_FLAGS } from "../../src/core/host/self_command.ts";
+import { BUNDLE_FLAGS } from "../../src/os/self_command.ts";
 import { runCommand } from "../command.ts";
 import { licensesOfProgram } from "../program_bundle.ts";
 

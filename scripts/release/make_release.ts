@@ -7,7 +7,7 @@
 import { dirname, join } from "node:path";
 import process from "node:process";
 import config from "../../deno.json" with { type: "json" };
-import { BUNDLE_FLAGS } from "../../src/core/host/self_command.ts";
+import { BUNDLE_FLAGS } from "../../src/os/self_command.ts";
 import { denoCompile } from "../deno_compile.ts";
 import { type PackedProgram, packProgram } from "../packed_program.ts";
 import { bundleProgram } from "../program_bundle.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-export { DELIVER, MULTICAST, RECEIVE } from "../core/history/journal.ts";
+export { DELIVER, MULTICAST, RECEIVE } from "../history/journal.ts";
 
 /** The events of all processes in a linear order: each event comes after everything that could
  * have caused it, and the events of one process stay in their order. All columns have the same

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { HTML_PREFIX } from "./html_beginning.ts";
+import { HTML_PREFIX } from "./html_prefix.ts";
 import { PAGE_SCRIPT, PAGE_STYLE } from "./page.generated.ts";
 import type { ReportData } from "./report_data.ts";
 import { formatRuns, type TableStyles } from "./run_table.ts";

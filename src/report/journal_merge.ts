@@ -4,12 +4,12 @@
  * @module
  */
 
-import { sumBy } from "../core/protocol/sum.ts";
-import type { JournalColumns } from "../core/history/journal.ts";
-import { MessageNumbers } from "../core/history/message_numbers.ts";
-import type { Run } from "../core/history/run.ts";
-import { DueQueue } from "../core/protocol/due_queue.ts";
-import type { ProcessId } from "../core/protocol/process.ts";
+import { sumBy } from "../base/sum.ts";
+import type { JournalColumns } from "../history/journal.ts";
+import { MessageNumbers } from "../history/message_numbers.ts";
+import type { Run } from "../history/run.ts";
+import { DueQueue } from "../base/due_queue.ts";
+import type { ProcessId } from "../base/process.ts";
 import { MULTICAST } from "./event_columns.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";
 

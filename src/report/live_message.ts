@@ -3,7 +3,7 @@
  * late receives all messages that are still relevant, in the same order.
  */
 
-import type { ViewRecord } from "../core/history/journal.ts";
+import type { ViewRecord } from "../history/journal.ts";
 import type { ReportData } from "./report_data.ts";
 import type { RunEvent } from "./run_event.ts";
 

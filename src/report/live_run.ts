@@ -1,6 +1,6 @@
 /** The live page's model of a run in progress. */
 
-import { Journal } from "../core/history/journal.ts";
+import { Journal } from "../history/journal.ts";
 import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "./event_columns.ts";
 import { LinearOrder } from "./linear_order.ts";
 import type {

@@ -1,8 +1,8 @@
 /** The data of a report. The page reads nothing else. */
 
-import type { NetworkTrace } from "../core/history/network_trace.ts";
-import type { LatencyOf } from "../core/history/run.ts";
-import type { ViewRecord } from "../core/history/journal.ts";
+import type { NetworkTrace } from "../history/network_trace.ts";
+import type { LatencyOf } from "../history/run.ts";
+import type { ViewRecord } from "../history/journal.ts";
 import type { ReportedOutcome, RunEvent } from "./run_event.ts";
 import type { SimulatedRunReport } from "./simulated_run.ts";
 

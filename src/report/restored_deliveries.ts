@@ -3,7 +3,7 @@
  * so reports use the time at which the process installed its view.
  */
 
-import type { Journal, JournalColumns } from "../core/history/journal.ts";
+import type { Journal, JournalColumns } from "../history/journal.ts";
 
 /** Returns the columns of a journal, with those times filled in. */
 export function columnsWithTimes(journal: Journal): JournalColumns {

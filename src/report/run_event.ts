@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { LatencyOf } from "../core/history/run.ts";
-import type { ViewChanges } from "../core/history/view_changes.ts";
-import type { RunPath } from "../core/protocol/path_state.ts";
+import type { LatencyOf } from "../history/run.ts";
+import type { ViewChanges } from "../history/view_changes.ts";
+import type { RunPath } from "../base/path_state.ts";
 
 /** The properties in every report, in this order. */
 export const REPORTED_PROPERTIES = [

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { formatInteger } from "../core/protocol/plural.ts";
-import { describeBottleneck, PATH_COLUMNS, pathCells } from "./path_words.ts";
+import { formatInteger } from "../base/plural.ts";
+import { describeBottleneck, PATH_COLUMNS, pathCells } from "./path_text.ts";
 import {
   mayBePending,
   mayStillAgree,
@@ -15,8 +15,8 @@ import {
   type RunEvent,
   runTitle,
 } from "./run_event.ts";
-import { formatTable } from "./table.ts";
-import { describeViews } from "./view_words.ts";
+import { formatTable } from "../base/table.ts";
+import { describeViews } from "./view_text.ts";
 
 /** How to highlight text without changing its width. */
 export interface TableStyles {

@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { ViolationLocation } from "../core/history/breach_place.ts";
-import type { FaultSpan } from "../core/history/network_trace.ts";
-import type { Millis } from "../core/protocol/process.ts";
+import type { ViolationLocation } from "../history/violation_location.ts";
+import type { FaultSpan } from "../history/network_trace.ts";
+import type { Millis } from "../base/process.ts";
 
 /** The verdict on one property. */
 export interface PropertyVerdict {

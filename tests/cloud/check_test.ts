@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { setFirewall, whyNoFirewall } from "./firewall.ts";
 import { getShared, Laptop } from "./laptop.ts";
 import { SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";

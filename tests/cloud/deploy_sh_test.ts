@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { writeExecutable } from "../executable_file.ts";
-import { runToEnd } from "../core/cli/processes.ts";
+import { runToEnd } from "../cli/processes.ts";
 import { FakeHosts } from "../lab/cli/fake_hosts.ts";
 import { DEPLOY } from "./laptop.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";

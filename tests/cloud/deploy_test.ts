@@ -6,9 +6,9 @@
  */
 
 import assert from "node:assert/strict";
-import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
-import { assertRefused, runToEnd } from "../core/cli/processes.ts";
-import { runHere } from "../core/cli/run_here.ts";
+import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
+import { assertRefused, runToEnd } from "../cli/processes.ts";
+import { runHere } from "../cli/run_here.ts";
 import { Laptop } from "./laptop.ts";
 import { output } from "./ssh_host.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Machine } from "../core/cli/network_namespaces.ts";
+import type { Machine } from "../cli/network_namespaces.ts";
 import { output } from "./ssh_host.ts";
 
 /** The command that sets them. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
-import { assertClean, runsOf } from "../core/cli/processes.ts";
-import { readReport } from "../core/cli/reports.ts";
-import { runHere } from "../core/cli/run_here.ts";
+import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
+import { assertClean, runsOf } from "../cli/processes.ts";
+import { readReport } from "../cli/reports.ts";
+import { runHere } from "../cli/run_here.ts";
 import { assertClear, getShared, Laptop, REGIONS } from "./laptop.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
 import { ioTest } from "../permissions.ts";

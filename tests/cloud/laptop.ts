@@ -7,8 +7,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { ownPlatform } from "../../src/lab/cli/hosts/executables.ts";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
-import { Program, RunningProcess, runToEnd } from "../core/cli/processes.ts";
+import { mpcommWords } from "../cli/mpcomm.ts";
+import { Program, RunningProcess, runToEnd } from "../cli/processes.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { BOUND_MS } from "../news.ts";
 import { output } from "./ssh_host.ts";

@@ -7,8 +7,8 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Machine, Machines, whyNoNamespaces } from "../core/cli/network_namespaces.ts";
-import { RunningProcess } from "../core/cli/processes.ts";
+import { type Machine, Machines, whyNoNamespaces } from "../cli/network_namespaces.ts";
+import { RunningProcess } from "../cli/processes.ts";
 import { NFT, whyNoFirewall } from "./firewall.ts";
 import { ioTest } from "../permissions.ts";
 

@@ -5,7 +5,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import type { Machine } from "../core/cli/network_namespaces.ts";
+import type { Machine } from "../cli/network_namespaces.ts";
 import { inTime } from "../news.ts";
 import { writeExecutable } from "../executable_file.ts";
 

@@ -22,7 +22,7 @@
  * @module
  */
 
-import { type Machine, Machines, whyNoNamespaces } from "../core/cli/network_namespaces.ts";
+import { type Machine, Machines, whyNoNamespaces } from "../cli/network_namespaces.ts";
 import { output, SHARED_EXECUTABLE, SSHD_CONFIG, SshHost } from "./ssh_host.ts";
 import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../permissions.ts";
 

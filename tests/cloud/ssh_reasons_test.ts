@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { Laptop } from "./laptop.ts";
 import { output } from "./ssh_host.ts";
 import { SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type InventoryHost, parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
 import { loadMachines } from "../../src/token_ring/cli/machines_file.ts";
-import { runHere } from "../core/cli/run_here.ts";
+import { runHere } from "../cli/run_here.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const CLOUD = fileURLToPath(new URL("../../examples/cloud/", import.meta.url));

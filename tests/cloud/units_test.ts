@@ -7,9 +7,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { newSecret } from "../../src/core/host/secret_file.ts";
-import { IS_FROM_SOURCE, mpcommWords } from "../core/cli/mpcomm.ts";
-import { RunningProcess, runToEnd } from "../core/cli/processes.ts";
+import { newSecret } from "../../src/net/secret_file.ts";
+import { IS_FROM_SOURCE, mpcommWords } from "../cli/mpcomm.ts";
+import { RunningProcess, runToEnd } from "../cli/processes.ts";
 import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { Machines } from "../core/cli/network_namespaces.ts";
+import { Machines } from "../cli/network_namespaces.ts";
 import { ProgramFolder } from "../app/cli/program_folder.ts";
 import type { Place } from "./session.ts";
 

@@ -5,15 +5,15 @@
  */
 
 import assert from "node:assert/strict";
-import { promised } from "../../src/multicast/checkers/judge.ts";
+import { promised } from "../../src/multicast/checkers/check_run.ts";
 import { CHAT_COMMANDS } from "../../src/chat/cli/chat_input.ts";
 import { blocks } from "../../src/app/cli/topics/order.ts";
-import { parseTopology } from "../../src/core/cli/topology_file.ts";
-import type { Topology } from "../../src/core/host/links/topology.ts";
-import { ORDERS } from "../../src/core/protocol/process.ts";
+import { parseTopology } from "../../src/cli/topology_file.ts";
+import type { Topology } from "../../src/net/emulation/topology.ts";
+import { ORDERS } from "../../src/base/process.ts";
 import { PLATFORMS } from "../../scripts/release/platforms.ts";
 import { readPage } from "./page.ts";
-import { AWS_2020 } from "../../src/core/host/links/topologies.ts";
+import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
 import { latencyFloor } from "../../src/multicast/report/latency_report.ts";
 import { ioTest } from "../permissions.ts";
 

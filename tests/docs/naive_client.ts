@@ -8,8 +8,8 @@
  * @module
  */
 
-import { decodeValue } from "../../src/core/wire/msgpack.ts";
-import { Float, type Value, writeMsgpack } from "../core/wire/any_msgpack.ts";
+import { decodeValue } from "../../src/codec/msgpack.ts";
+import { Float, type Value, writeMsgpack } from "../codec/any_msgpack.ts";
 
 const [HELLO, DATA] = [0, 1];
 const [REPLY_WANTED, DONE] = [1, 2];

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { Machines } from "../core/cli/network_namespaces.ts";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { Machines } from "../cli/network_namespaces.ts";
+import { mpcommWords } from "../cli/mpcomm.ts";
 import { makeFolder } from "./desk.ts";
 import type { Place } from "./session.ts";
 

@@ -5,12 +5,12 @@
  */
 
 import assert from "node:assert/strict";
-import { whyNoNamespaces } from "../core/cli/network_namespaces.ts";
+import { whyNoNamespaces } from "../cli/network_namespaces.ts";
 import { NOT_RUN } from "./exceptions.ts";
 import { makeNewcomersMachine, NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { readPage } from "./page.ts";
 import { Reader } from "./reader.ts";
-import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { ioTest } from "../permissions.ts";
 
 const README = new URL("../../README.md", import.meta.url);

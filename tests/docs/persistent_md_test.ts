@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
-import { formatMarkerLine, parseMarkerLine } from "../../src/persistent/host/log_remarks.ts";
-import { formatMessageLine } from "../persistent/host/message_line.ts";
+import { formatMarkerLine, parseMarkerLine } from "../../src/participant/host/log_markers.ts";
+import { formatMessageLine } from "../participant/host/message_line.ts";
 import { MAX_TEXT_BYTES } from "../../src/persistent/protocol/messages.ts";
 import { OK_TABLE, PARTICIPANT_STATES } from "../../src/persistent/protocol/participant_states.ts";
-import { PARTICIPANT_COMMANDS } from "../../src/persistent/cli/participant_session.ts";
+import { PARTICIPANT_COMMANDS } from "../../src/participant/cli/participant_session.ts";
 import page from "../../docs/persistent.md" with { type: "text" };
 
 Deno.test("docs/persistent.md: picture and table of the states are those of the program", () => {

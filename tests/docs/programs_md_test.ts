@@ -7,8 +7,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { ProgramFolder } from "../app/cli/program_folder.ts";
-import { Program } from "../core/cli/processes.ts";
-import { startHere } from "../core/cli/run_here.ts";
+import { Program } from "../cli/processes.ts";
+import { startHere } from "../cli/run_here.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Payloads } from "../../src/multicast/host/payload.ts";
+import { Payloads } from "../../src/peer/host/payload.ts";
 import {
   Frame,
   MAX_FRAGMENTS,
@@ -19,9 +19,9 @@ import {
   MAX_MESSAGES,
   MAX_PAYLOAD_BYTES,
 } from "../../src/multicast/wire/control_messages.ts";
-import { encodeFrame, MAX_FRAME_BYTES } from "../../src/core/wire/framing.ts";
-import { MAX_MEMBERS } from "../../src/multicast/wire/manager_messages.ts";
-import { decodeValue } from "../../src/core/wire/msgpack.ts";
+import { encodeFrame, MAX_FRAME_BYTES } from "../../src/codec/framing.ts";
+import { MAX_MEMBERS } from "../../src/manager/wire/manager_messages.ts";
+import { decodeValue } from "../../src/codec/msgpack.ts";
 import {
   bestEffortFrame,
   dataFrame,
@@ -42,7 +42,7 @@ import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
 import { PERSISTENT_FRAMES } from "./persistent_examples.ts";
 import { counts, exampleBytes, exampleLine, examples, limit } from "./protocol_md.ts";
 import { RING_EXAMPLES } from "./ring_examples.ts";
-import { MAX_DATAGRAM_BYTES } from "../../src/core/wire/tuples.ts";
+import { MAX_DATAGRAM_BYTES } from "../../src/codec/tuples.ts";
 import { VIEW_MESSAGES } from "./view_examples.ts";
 import {
   decodeViewMessage,

@@ -7,8 +7,8 @@
  */
 
 import project from "../../deno.json" with { type: "json" };
-import { LOCAL_LAUNCHER } from "../../src/lab/host/lab_place.ts";
-import { spawnHere } from "../core/cli/run_here.ts";
+import { LOCAL_LAUNCHER } from "../../src/lab/host/launcher.ts";
+import { spawnHere } from "../cli/run_here.ts";
 import { NOT_RUN } from "./exceptions.ts";
 import { commandLines } from "./page.ts";
 import { Reader } from "./reader.ts";

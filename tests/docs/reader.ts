@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { masked, MEASURED, SPEED } from "../core/cli/masked_output.ts";
+import { masked, MEASURED, SPEED } from "../cli/masked_output.ts";
 import { quoteForShell } from "../app/cli/program_folder.ts";
 import type { Exception } from "./exceptions.ts";
 import type { CommandLine, Section, Step } from "./page.ts";

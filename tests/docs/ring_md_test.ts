@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { GRANTS_PER_EPOCH, MAX_EPOCH, MAX_NODES } from "../../src/token_ring/protocol/messages.ts";
-import { encodeFrame } from "../../src/core/wire/framing.ts";
-import { decodeValue } from "../../src/core/wire/msgpack.ts";
+import { encodeFrame } from "../../src/codec/framing.ts";
+import { decodeValue } from "../../src/codec/msgpack.ts";
 import {
   MAX_WAIT_MS,
   RingDatagramKind,

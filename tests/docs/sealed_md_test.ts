@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { DatagramSeal } from "../../src/core/wire/sealing/datagram_seal.ts";
-import { SEALED_PROLOGUE } from "../../src/core/wire/sealing/envelope.ts";
-import { Initiator, respond } from "../../src/core/wire/sealing/noise.ts";
-import { RecordSeal } from "../../src/core/wire/sealing/record_seal.ts";
-import { connectionKey, formatSecret } from "../../src/core/wire/sealing/secret.ts";
+import { DatagramSeal } from "../../src/codec/encryption/datagram_seal.ts";
+import { SEALED_PROLOGUE } from "../../src/codec/encryption/envelope.ts";
+import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
+import { RecordSeal } from "../../src/codec/encryption/record_seal.ts";
+import { connectionKey, formatSecret } from "../../src/codec/encryption/secret.ts";
 import { NaiveSeal } from "./naive_seal.ts";
 import { exampleBytes, PAGE } from "./protocol_md.ts";
 import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Input } from "./page.ts";
-import { Program } from "../core/cli/processes.ts";
+import { Program } from "../cli/processes.ts";
 import { quoteForShell } from "../app/cli/program_folder.ts";
 
 /** Where command lines run. */

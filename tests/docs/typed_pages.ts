@@ -7,8 +7,8 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { whyNoNamespaces } from "../core/cli/network_namespaces.ts";
-import { hasTerminal } from "../core/cli/on_terminal.ts";
+import { whyNoNamespaces } from "../cli/network_namespaces.ts";
+import { hasTerminal } from "../cli/on_terminal.ts";
 import { denoDir } from "../deno_dir.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { makeDesk } from "./desk.ts";

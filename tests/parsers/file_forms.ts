@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Random } from "../../src/core/protocol/random.ts";
+import type { Random } from "../../src/base/random.ts";
 
 /** How a sample is written. A table has commas between its cells, and no quotes. */
 export type Syntax = "lines" | "table" | "json" | "json lines";

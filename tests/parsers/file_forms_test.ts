@@ -6,7 +6,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Random } from "../../src/core/protocol/random.ts";
+import { Random } from "../../src/base/random.ts";
 import { effort } from "../effort.ts";
 import { ioTest } from "../permissions.ts";
 import { filesBelow } from "../scripts/files_below.ts";
@@ -50,7 +50,7 @@ ioTest("every module that reads a user's file is among the readers", async () =>
   for await (const path of filesBelow(source)) {
     const code = await Deno.readTextFile(new URL(path, source));
     const reads = /(?<![.\w]|function\*? )(?:readTextFile|readBoundedFile|asUtf8|decodeText)\(/;
-    if (reads.test(code) && path !== "core/host/files.ts") readers.push(path);
+    if (reads.test(code) && path !== "os/files.ts") readers.push(path);
   }
   assert.ok(readers.length > 10, "the pattern must have found them");
   assert.deepEqual(readers.filter((path) => !listed.has(path)), []);

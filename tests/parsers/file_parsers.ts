@@ -7,31 +7,31 @@
 
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { parseMembers } from "../../src/core/cli/members_file.ts";
-import { parseTopology } from "../../src/core/cli/topology_file.ts";
-import { LosslessDecoder } from "../../src/core/history/lossless_decoder.ts";
-import { parseLog } from "../../src/core/history/parse_log.ts";
-import { ProcessKeys } from "../../src/core/history/process_keys.ts";
-import { asUtf8, decodeText } from "../../src/core/host/text_source.ts";
+import { parseMembers } from "../../src/cli/members_file.ts";
+import { parseTopology } from "../../src/cli/topology_file.ts";
+import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
+import { parseLog } from "../../src/history/parse_log.ts";
+import { ProcessKeys } from "../../src/history/process_keys.ts";
+import { asUtf8, decodeText } from "../../src/os/text_source.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
 import { parseState } from "../../src/lab/host/deploy/deployed_state.ts";
-import { checkLinearizability } from "../../src/multicast/checkers/linearizability.ts";
-import { findRuns } from "../../src/multicast/history/logged_run.ts";
+import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
+import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import {
   formatNetworkTrace,
   readNetworkTrace,
 } from "../../src/multicast/history/network_trace_file.ts";
-import { OperationReader } from "../../src/multicast/history/parse_operations.ts";
+import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import {
   parseCoordinatorConfig,
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
-import { parsePayload, readLogTail } from "../../src/persistent/host/participant_log_line.ts";
-import { UsageError } from "../../src/core/cli/exit_codes.ts";
-import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
+import { parsePayload, readLogTail } from "../../src/participant/host/participant_log_line.ts";
+import { UsageError } from "../../src/cli/exit_codes.ts";
+import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
 import { formatRun, parseRun } from "../../src/simulation/host/trace_file.ts";
-import { parseStateFile } from "../../src/multicast/host/manager_state_file.ts";
-import { STATE_FORMAT_1 } from "../multicast/host/manager_state_fixture.ts";
+import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
+import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import type { Parser } from "./parser.ts";
 

@@ -4,39 +4,39 @@
  * @module
  */
 
-import { UsageError } from "../../src/core/cli/exit_codes.ts";
-import { parseMembers } from "../../src/core/cli/members_file.ts";
-import { parseOptions } from "../../src/core/cli/parse_options.ts";
-import { LineReader } from "../../src/core/cli/terminal/line_reader.ts";
-import { parseTopology } from "../../src/core/cli/topology_file.ts";
+import { UsageError } from "../../src/cli/exit_codes.ts";
+import { parseMembers } from "../../src/cli/members_file.ts";
+import { parseOptions } from "../../src/cli/parse_options.ts";
+import { LineReader } from "../../src/cli/terminal/line_reader.ts";
+import { parseTopology } from "../../src/cli/topology_file.ts";
 // Loading it lazily would need read access.
-import "../../src/core/cli/typed_files/json.ts";
+import "../../src/cli/config_files/json.ts";
 import { nkeys } from "@nats-io/transport-node";
-import { parseLog } from "../../src/core/history/parse_log.ts";
-import { ProcessKeys } from "../../src/core/history/process_keys.ts";
-import { asUtf8, decodeText } from "../../src/core/host/text_source.ts";
-import { formatSecret, parseSecret } from "../../src/core/wire/sealing/secret.ts";
+import { parseLog } from "../../src/history/parse_log.ts";
+import { ProcessKeys } from "../../src/history/process_keys.ts";
+import { asUtf8, decodeText } from "../../src/os/text_source.ts";
+import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import { parseWords } from "../../src/gossip/cli/gossip_words.ts";
 import { parseChecksums } from "../../src/lab/cli/hosts/executables.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
-import { checkLoggedRun } from "../../src/multicast/cli/judge_run.ts";
-import { findRuns } from "../../src/multicast/history/logged_run.ts";
+import { checkLoggedRun } from "../../src/multicast/cli/run_verdicts.ts";
+import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import { readNetworkTrace } from "../../src/multicast/history/network_trace_file.ts";
-import { OperationReader } from "../../src/multicast/history/parse_operations.ts";
+import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import {
   parseCoordinatorConfig,
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
-import { type LogEntry, LogParser, UnreadableLog } from "../../src/persistent/host/log_reader.ts";
-import { readLogTail } from "../../src/persistent/host/participant_log_line.ts";
-import { LoginFile } from "../../src/persistent/host/replication/nats_login.ts";
-import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
+import { type LogEntry, LogParser, UnreadableLog } from "../../src/participant/host/log_reader.ts";
+import { readLogTail } from "../../src/participant/host/participant_log_line.ts";
+import { LoginFile } from "../../src/coordinator/host/replication/nats_login.ts";
+import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
 import { parseRun } from "../../src/simulation/host/trace_file.ts";
-import { parseStateFile } from "../../src/multicast/host/manager_state_file.ts";
-import { STATE_FORMAT_1 } from "../multicast/host/manager_state_fixture.ts";
+import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
+import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
-import { parseClass } from "../../src/trial/cli/class_file.ts";
-import { command as testCommand } from "../../src/trial/cli/test_command.ts";
+import { parseClass } from "../../src/tester/cli/class_file.ts";
+import { command as testCommand } from "../../src/tester/cli/test_command.ts";
 import { type Syntax, utf8 } from "./file_forms.ts";
 import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
 
@@ -123,7 +123,7 @@ const AT_LINE_END = ["trailing commas", "a comma at the end", "trailing blanks"]
 export const FILE_READERS: readonly FileReader[] = [
   {
     what: "a list of members",
-    sources: ["core/cli/members_file.ts"],
+    sources: ["cli/members_file.ts"],
     samples: [
       ["lines", "# name address\nada 10.0.0.1:7001\nbén [::1]:7002\ncy lab3 7003\n"],
       ["lines", "[ada]\nhost = lab1\nport = 7001\n[ben]\nhost = lab2\nport = 7002\n"],
@@ -136,7 +136,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a topology",
-    sources: ["core/cli/topology_file.ts"],
+    sources: ["cli/topology_file.ts"],
     samples: [
       ["lines", "eu us delay=12ms,loss=0.5%\nus eu delay=30ms jitter=9ms\neu eu delay=1ms\n"],
       ["table", "from,to,delay,loss\nLab #1,Zürich,40ms,1%\nZürich,Lab #1,9ms,0%\n"],
@@ -160,7 +160,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a class",
-    sources: ["trial/cli/class_file.ts"],
+    sources: ["tester/cli/class_file.ts"],
     samples: [
       ["lines", "ada echo ./a x\nbén g-set --nodes 2 -- ./b\n"],
       ["table", "name,workload,command\nAda,echo,./a x\n#42,echo,./b\nTeam #3,kafka,./é\n"],
@@ -207,7 +207,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a secret",
-    sources: ["core/host/secret_file.ts"],
+    sources: ["net/secret_file.ts"],
     samples: [["lines", `# ours\n${formatSecret(new Uint8Array(32).fill(251))}\n`]],
     read(bytes) {
       const secret = parseSecret(textOf(bytes));
@@ -216,7 +216,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "the seed of a NATS login",
-    sources: ["persistent/host/replication/nats_login.ts"],
+    sources: ["coordinator/host/replication/nats_login.ts"],
     samples: [[
       "lines",
       `-----BEGIN USER NKEY SEED-----\n${NKEY_SEED}\n------END USER NKEY SEED------\n`,
@@ -238,7 +238,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a history of operations",
-    sources: ["multicast/host/operation_files.ts"],
+    sources: ["judge/host/operation_files.ts"],
     samples: [[
       "json lines",
       `{"client":"c1","op":"put","key":"x","value":1,"start":1,"end":2}
@@ -283,7 +283,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "the costs of a campaign",
-    sources: ["simulation/cli/earlier_costs.ts"],
+    sources: ["simulation/cli/reference_costs.ts"],
     samples: [["json lines", `${COSTS.replace("3.5", "2.5")}\n{"event":"run"}\n${COSTS}\n`]],
     read: (bytes) => parseCosts(textOf(bytes), "f", { protocol: "gossip" }),
   },
@@ -301,7 +301,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a manager's state",
-    sources: ["multicast/host/manager_state_file.ts"],
+    sources: ["manager/host/manager_state_file.ts"],
     samples: [["json", `${STATE_FORMAT_1}\n`]],
     read(bytes) {
       try {
@@ -313,7 +313,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a participant's log",
-    sources: ["persistent/host/log_reader.ts"],
+    sources: ["participant/host/log_reader.ts"],
     // A last line without its newline is an incomplete write.
     samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline"]],
     read(bytes) {

@@ -13,7 +13,7 @@
  * @module
  */
 
-import { Random } from "../../src/core/protocol/random.ts";
+import { Random } from "../../src/base/random.ts";
 
 /** No input is longer than this, in bytes: the largest datagram, and far more than a person types. */
 const LONGEST_BYTES = 64 * 1024;

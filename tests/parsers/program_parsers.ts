@@ -10,12 +10,12 @@ import type { Channel, RequestHandler } from "../../src/member/host/channel.ts";
 import { writeMessage } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../src/member/wire/replica_state.ts";
-import { encodeFrame } from "../../src/core/wire/framing.ts";
-import { NO_PLAN } from "../../src/core/protocol/fault_plan.ts";
-import { parseClass } from "../../src/trial/cli/class_file.ts";
-import { parseLine } from "../../src/trial/wire/node_lines.ts";
+import { encodeFrame } from "../../src/codec/framing.ts";
+import { NO_PLAN } from "../../src/base/fault_plan.ts";
+import { parseClass } from "../../src/tester/cli/class_file.ts";
+import { parseLine } from "../../src/tester/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
-import type { TestFlags } from "../../src/trial/cli/test_options.ts";
+import type { TestFlags } from "../../src/tester/cli/test_options.ts";
 
 const encoder = new TextEncoder();
 

@@ -8,11 +8,11 @@ import {
   decodeRefusalNotice,
   encodeRefusalNotice,
   type ReportedRefusal,
-} from "../../src/core/host/door.ts";
-import { DatagramSeal, SEAL_RULES } from "../../src/core/wire/sealing/datagram_seal.ts";
-import { Initiator, respond } from "../../src/core/wire/sealing/noise.ts";
-import { RecordSeal } from "../../src/core/wire/sealing/record_seal.ts";
-import { formatSecret, parseSecret } from "../../src/core/wire/sealing/secret.ts";
+} from "../../src/net/authenticator.ts";
+import { DatagramSeal, SEAL_RULES } from "../../src/codec/encryption/datagram_seal.ts";
+import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
+import { RecordSeal } from "../../src/codec/encryption/record_seal.ts";
+import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import type { Parser } from "./parser.ts";
 
 const SECRET = new Uint8Array(32).fill(7);

@@ -11,28 +11,24 @@ import {
   encodeOldGreeting,
   isOldGreeting,
 } from "../../src/chat/wire/old_greeting.ts";
-import { Journal } from "../../src/core/history/journal.ts";
+import { Journal } from "../../src/history/journal.ts";
 import {
   encodeFrames,
   type Frame as RelayFrame,
   FrameDecoder,
-} from "../../src/core/host/relay_frames.ts";
-import { describeAnswer } from "../../src/core/host/who_listens.ts";
-import { encodeFrame, frameBody, FrameReader } from "../../src/core/wire/framing.ts";
-import { decodeValue, encodeValue } from "../../src/core/wire/msgpack.ts";
+} from "../../src/net/relay_frames.ts";
+import { describeAnswer } from "../../src/net/identify_server.ts";
+import { encodeFrame, frameBody, FrameReader } from "../../src/codec/framing.ts";
+import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
 import { decodeGossip, encodeGossip } from "../../src/gossip/wire/gossip_messages.ts";
-import {
-  appendChunk,
-  appendView,
-  journalChunks,
-} from "../../src/multicast/host/journal_transfer.ts";
+import { appendChunk, appendView, journalChunks } from "../../src/peer/host/journal_transfer.ts";
 import { Frame, FrameKind, PATH_KINDS, SegmentKind } from "../../src/multicast/protocol/frame.ts";
 import {
   decodeSegmentPart,
   decodeStateParts,
   encodeSegmentParts,
   encodeStateParts,
-} from "../../src/multicast/protocol/views/transfer_parts.ts";
+} from "../../src/multicast/protocol/views/transfer_encoding.ts";
 import type { Successor } from "../../src/multicast/protocol/views/view.ts";
 import type { ViewMessageBody } from "../../src/multicast/protocol/views/view_messages.ts";
 import {
@@ -41,11 +37,11 @@ import {
 } from "../../src/multicast/wire/control_messages.ts";
 import { DatagramReader } from "../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../src/multicast/wire/datagram_writer.ts";
-import { decodeHere, decodeWatch } from "../../src/multicast/wire/lifeline_messages.ts";
+import { decodeHere, decodeWatch } from "../../src/multicast/wire/liveness_messages.ts";
 import {
   decodeManagerReply,
   decodeManagerRequest,
-} from "../../src/multicast/wire/manager_messages.ts";
+} from "../../src/manager/wire/manager_messages.ts";
 import {
   decodeMemberReply,
   decodeMemberRequest,
@@ -91,9 +87,9 @@ import {
   decodeRingRequest,
 } from "../../src/token_ring/wire/ring_control_messages.ts";
 import { RingDatagrams } from "../../src/token_ring/wire/ring_datagrams.ts";
-import { decodeListPart, encodeListPart } from "../../src/token_ring/wire/ring_lists.ts";
+import { decodeListPart, encodeListPart } from "../../src/token_ring/wire/list_datagrams.ts";
 import type { RingDatagram } from "../../src/token_ring/wire/ring_templates.ts";
-import { joined } from "../core/wire/hex.ts";
+import { joined } from "../codec/hex.ts";
 import { gossip, GOSSIP_BODIES } from "../gossip/wire/gossip_fixture.ts";
 import * as control from "../multicast/wire/control_fixture.ts";
 import {
@@ -108,7 +104,7 @@ import {
   stopPayload,
   text,
 } from "../multicast/wire/datagram_fixture.ts";
-import * as manager from "../multicast/wire/manager_fixture.ts";
+import * as manager from "../manager/wire/manager_fixture.ts";
 import * as persistent from "../persistent/wire/persistent_fixture.ts";
 import { RING_REPLIES, RING_REQUESTS } from "../token_ring/wire/ring_control_fixture.ts";
 import { GROUP, RING_MESSAGES, SIZE as RING_SIZE, TOKEN } from "../token_ring/wire/ring_fixture.ts";

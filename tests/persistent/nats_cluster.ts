@@ -4,9 +4,9 @@
  * @module
  */
 
-import { pause } from "../../src/core/host/pause.ts";
-import { type Address, formatAddress } from "../../src/core/protocol/address.ts";
-import { Program } from "../core/cli/processes.ts";
+import { pause } from "../../src/os/pause.ts";
+import { type Address, formatAddress } from "../../src/base/address.ts";
+import { Program } from "../cli/processes.ts";
 import { freePorts } from "../free_ports.ts";
 
 /** The command and its version; null if there is none. */

@@ -10,10 +10,10 @@
 
 import { basename, dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { LOCAL_LAUNCHER } from "../../src/lab/host/lab_place.ts";
-import { type PrintedEvent, Program, RunningProcess } from "../core/cli/processes.ts";
-import { spawnHere, startHere } from "../core/cli/run_here.ts";
-import { ask as tell } from "../core/cli/nodes.ts";
+import { LOCAL_LAUNCHER } from "../../src/lab/host/launcher.ts";
+import { type PrintedEvent, Program, RunningProcess } from "../cli/processes.ts";
+import { spawnHere, startHere } from "../cli/run_here.ts";
+import { ask as tell } from "../cli/nodes.ts";
 import { freePort, freePorts } from "../free_ports.ts";
 
 /** How a command line ended. */

@@ -17,7 +17,7 @@
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../main.ts";
-import { parseOptions } from "../../src/core/cli/parse_options.ts";
+import { parseOptions } from "../../src/cli/parse_options.ts";
 import commands from "./commands.json" with { type: "json" };
 import { type Described, Description } from "./description.ts";
 import events from "./events.json" with { type: "json" };

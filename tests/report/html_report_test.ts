@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { ORDERS } from "../../src/core/protocol/process.ts";
+import { ORDERS } from "../../src/base/process.ts";
 import { htmlReport } from "../../src/report/html_report.ts";
 import type { ReportData } from "../../src/report/report_data.ts";
 import { simulatedReport } from "./page/simulated_report.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Run } from "../../src/core/history/run.ts";
+import type { Run } from "../../src/history/run.ts";
 import type { EventColumns } from "../../src/report/event_columns.ts";
 import { LinearOrder } from "../../src/report/linear_order.ts";
 import { describeSample, samples } from "../multicast/checkers/random_runs.ts";

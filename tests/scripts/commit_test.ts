@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { versionLine } from "../../src/core/cli/version.ts";
+import { versionLine } from "../../src/cli/version.ts";
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { withCommit } from "../../scripts/program_bundle.ts";
 import config from "../../deno.json" with { type: "json" };

@@ -10,7 +10,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { compile } from "../../scripts/compile.ts";
 import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
-import { VERSION } from "../../src/core/cli/version.ts";
+import { VERSION } from "../../src/cli/version.ts";
 import { BOUND_MS } from "../news.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { filesBelow } from "./files_below.ts";
@@ -22,8 +22,8 @@ const ROOT = new URL("../../", import.meta.url);
 /** A program that imports what mpcomm does: a package, a module of Deno, JSON. */
 const PROGRAM = `
 import { DatabaseSync } from "node:sqlite";
-import { selfCommand } from "${new URL("src/core/host/self_command.ts", ROOT)}";
-import { VERSION } from "${new URL("src/core/cli/version.ts", ROOT)}";
+import { selfCommand } from "${new URL("src/os/self_command.ts", ROOT)}";
+import { VERSION } from "${new URL("src/cli/version.ts", ROOT)}";
 const [verb, ...rest] = Deno.args;
 if (verb === "say") {
   const { message } = await import("@optique/core");

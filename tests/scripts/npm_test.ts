@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import config from "../../deno.json" with { type: "json" };
 import project from "../../package.json" with { type: "json" };
-import { startHere } from "../core/cli/run_here.ts";
+import { startHere } from "../cli/run_here.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 

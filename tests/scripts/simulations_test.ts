@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { runCampaigns, SIMULATED } from "../../scripts/simulations.ts";
-import { ORDERS } from "../../src/core/protocol/process.ts";
+import { ORDERS } from "../../src/base/process.ts";
 import { ioTest } from "../permissions.ts";
 
 const CAMPAIGN = fileURLToPath(new URL("../../scripts/simulations.ts", import.meta.url));

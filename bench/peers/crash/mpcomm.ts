@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { pause } from "../../../src/core/host/pause.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { linesOf } from "../persistent/lines.ts";
 import type { Group, MemberReport } from "../machines/group.ts";
 import { end, type Machines } from "../machines/machines.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { pause } from "../../../src/core/host/pause.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { type Bottleneck, FOLDER, Machines } from "../machines/machines.ts";
 import { within } from "../measurement.ts";
 import { MEMBERS } from "./lab.ts";

@@ -4,10 +4,10 @@
  * @module
  */
 
-import { AWS_2020 } from "../../../src/core/host/links/topologies.ts";
-import { regionOf } from "../../../src/core/host/links/topology.ts";
+import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
+import { regionOf } from "../../../src/net/emulation/topology.ts";
 import { promisedProperties, type RunEvent } from "../../../src/report/run_event.ts";
-import { selfCommand } from "../../../src/core/host/self_command.ts";
+import { selfCommand } from "../../../src/os/self_command.ts";
 import { complain } from "../output.ts";
 
 /** All of them multicast. */

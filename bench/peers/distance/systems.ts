@@ -5,8 +5,8 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { AWS_2020 } from "../../../src/core/host/links/topologies.ts";
-import { regionOf } from "../../../src/core/host/links/topology.ts";
+import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
+import { regionOf } from "../../../src/net/emulation/topology.ts";
 import type { RunEvent } from "../../../src/report/run_event.ts";
 import { startCorosync } from "../machines/corosync.ts";
 import type { Group, Load } from "../machines/group.ts";

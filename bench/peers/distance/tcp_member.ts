@@ -10,7 +10,7 @@
  * @module
  */
 
-import { pause } from "../../../src/core/host/pause.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { addressOf } from "../machines/machines.ts";
 
 const PORT = 7000;

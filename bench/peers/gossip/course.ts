@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Millis } from "../../../src/core/protocol/process.ts";
+import type { Millis } from "../../../src/base/process.ts";
 import {
   type Contender,
   type Counts,

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { type SelfCommand, selfCommand } from "../../../src/core/host/self_command.ts";
+import { type SelfCommand, selfCommand } from "../../../src/os/self_command.ts";
 import { freePorts } from "../../../tests/free_ports.ts";
 import type { Launcher } from "../launcher.ts";
 import { linesOf } from "../persistent/lines.ts";

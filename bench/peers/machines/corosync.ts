@@ -5,7 +5,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { pause } from "../../../src/core/host/pause.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { runTool } from "../measurement.ts";
 import { linesOf } from "../persistent/lines.ts";
 import type { Machines } from "./machines.ts";

@@ -8,7 +8,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import type { LinkSpec } from "../../../src/core/host/links/link_spec.ts";
+import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { missing, runTool } from "../measurement.ts";
 import { linesOf } from "../persistent/lines.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { selfCommand } from "../../../src/core/host/self_command.ts";
+import { selfCommand } from "../../../src/os/self_command.ts";
 import { linesOf } from "../persistent/lines.ts";
 import { addressOf, type Machines } from "./machines.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { pause } from "../../../src/core/host/pause.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { endServer } from "./broker.ts";
 import { EXECUTABLE } from "./executable.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { HEADER_BYTES, readFrameLength } from "../../../src/core/wire/framing.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { HEADER_BYTES, readFrameLength } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import type { Parser } from "./byte_stream.ts";
 
 /** Hands on what each frame holds. `onChunk` is called after those of one read. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { WallClock } from "../../../src/core/host/wall_clock.ts";
+import { WallClock } from "../../../src/os/wall_clock.ts";
 
 /** So many subscribers, each a process of its own. */
 export const SUBSCRIBERS = 10;

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { encodeFrame } from "../../../src/core/wire/framing.ts";
-import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
+import { encodeFrame } from "../../../src/codec/framing.ts";
+import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import { decodeCoordinatorReply } from "../../../src/persistent/wire/persistent_messages.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
 import { NatsCluster } from "../../../tests/persistent/nats_cluster.ts";

@@ -5,13 +5,13 @@
  * @module
  */
 
-import { encodeFrame } from "../../../src/core/wire/framing.ts";
+import { encodeFrame } from "../../../src/codec/framing.ts";
 import {
   decodeCoordinatorReply,
   decodeDeliveryMessage,
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { ByteStream, lost } from "./byte_stream.ts";
 import { bodies, frames } from "./frames.ts";

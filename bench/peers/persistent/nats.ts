@@ -4,7 +4,7 @@
  * @module
  */
 
-import { pause, waitAtMost } from "../../../src/core/host/pause.ts";
+import { pause, waitAtMost } from "../../../src/os/pause.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../../tests/persistent/nats_cluster.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
 import {

@@ -6,8 +6,8 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { selfCommand } from "../../../src/core/host/self_command.ts";
-import { ManagerServer } from "../../../src/multicast/host/manager_server.ts";
+import { selfCommand } from "../../../src/os/self_command.ts";
+import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { Launcher } from "../launcher.ts";
 
 /** The members' names. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Millis } from "../../../src/core/protocol/process.ts";
+import type { Millis } from "../../../src/base/process.ts";
 import { median } from "../measurement.ts";
 import { type Client, type Contender, pause, type Result, type Service } from "./measurement.ts";
 import type { Sizes } from "./measurement.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { type SelfCommand, selfCommand } from "../../../src/core/host/self_command.ts";
-import type { Millis } from "../../../src/core/protocol/process.ts";
+import { type SelfCommand, selfCommand } from "../../../src/os/self_command.ts";
+import type { Millis } from "../../../src/base/process.ts";
 import type { Launcher } from "../launcher.ts";
 import {
   type Client,

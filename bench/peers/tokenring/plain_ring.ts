@@ -7,7 +7,7 @@
 
 import { connect, createServer } from "node:net";
 import { fileURLToPath } from "node:url";
-import type { Millis } from "../../../src/core/protocol/process.ts";
+import type { Millis } from "../../../src/base/process.ts";
 import { CLIENTS, type Contender, freePorts, pause, WARM_UP_MS } from "./measurement.ts";
 
 /** Counts hops, and has nothing else. */

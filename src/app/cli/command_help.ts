@@ -3,7 +3,7 @@
 import { type DocSection, formatDocPage } from "@optique/core/doc";
 import { formatMessage, text } from "@optique/core/message";
 import { getDocPage } from "@optique/core/parser";
-import type { Command, CommandTable } from "../../core/cli/command.ts";
+import type { Command, CommandTable } from "../../cli/command.ts";
 import {
   commandList,
   exampleLines,
@@ -13,7 +13,7 @@ import {
   pageWidth,
   seeAlso,
   usageLines,
-} from "../../core/cli/help_page.ts";
+} from "../../cli/help_page.ts";
 import { relatedTopics } from "./topics.ts";
 
 /** Returns a command's help page. `table` is used to find its subcommands. */

@@ -10,12 +10,12 @@ import { multiple } from "@optique/core/modifiers";
 import { type InferValue, type Parser, suggest, type Suggestion } from "@optique/core/parser";
 import { argument, command as subcommand, option } from "@optique/core/primitives";
 import { text } from "@optique/core/message";
-import type { Command, CommandEntry, CommandTable } from "../../core/cli/command.ts";
-import { outputOptions } from "../../core/cli/options.ts";
-import { quote } from "../../core/cli/quote.ts";
+import type { Command, CommandEntry, CommandTable } from "../../cli/command.ts";
+import { outputOptions } from "../../cli/options.ts";
+import { quote } from "../../cli/quote.ts";
 import { TOPICS } from "./topics.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { anyText, valueParser } from "../../core/cli/values/value_parser.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 
 const SHELLS: ReadonlyMap<string, ShellCompletion> = new Map([
   ["bash", bash],

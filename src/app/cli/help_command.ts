@@ -2,14 +2,14 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import type { Command, CommandTable } from "../../core/cli/command.ts";
-import { maybeArgument, outputOptions } from "../../core/cli/options.ts";
-import { didYouMean } from "../../core/cli/parse_options.ts";
-import { quote } from "../../core/cli/quote.ts";
+import type { Command, CommandTable } from "../../cli/command.ts";
+import { maybeArgument, outputOptions } from "../../cli/options.ts";
+import { didYouMean } from "../../cli/parse_options.ts";
+import { quote } from "../../cli/quote.ts";
 import { findTopic, TOPICS } from "./topics.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { anyText } from "../../core/cli/values/value_parser.ts";
-import { type HelpLayout, printHelp } from "../../core/cli/help_page.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { anyText } from "../../cli/values/value_parser.ts";
+import { type HelpLayout, printHelp } from "../../cli/help_page.ts";
 
 const parser = merge(
   object("Arguments", {

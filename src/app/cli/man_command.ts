@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { Command } from "../../core/cli/command.ts";
+import type { Command } from "../../cli/command.ts";
 import { manPage } from "./man_page.ts";
-import { type OutputOptions, outputOptions } from "../../core/cli/options.ts";
-import { COMMIT_DAY, VERSION } from "../../core/cli/version.ts";
+import { type OutputOptions, outputOptions } from "../../cli/options.ts";
+import { COMMIT_DAY, VERSION } from "../../cli/version.ts";
 
 const parser = outputOptions;
 

@@ -3,20 +3,16 @@
  * returns the exit code.
  */
 
-import type { CommandEntry, CommandTable } from "../../core/cli/command.ts";
-import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_USAGE, UsageError } from "../../core/cli/exit_codes.ts";
-import { printHelp } from "../../core/cli/help_page.ts";
-import { quote } from "../../core/cli/quote.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
-import { TITLE_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
-import type { Streams } from "../../core/cli/terminal/streams.ts";
-import {
-  type LogFormat,
-  Terminal,
-  type TerminalOptions,
-} from "../../core/cli/terminal/terminal.ts";
-import { versionLine } from "../../core/cli/version.ts";
-import { findInvalidArgument } from "../../core/host/process_bytes.ts";
+import type { CommandEntry, CommandTable } from "../../cli/command.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_USAGE, UsageError } from "../../cli/exit_codes.ts";
+import { printHelp } from "../../cli/help_page.ts";
+import { quote } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { TITLE_VARIABLE } from "../../cli/terminal/standard_input.ts";
+import type { Streams } from "../../cli/terminal/streams.ts";
+import { type LogFormat, Terminal, type TerminalOptions } from "../../cli/terminal/terminal.ts";
+import { versionLine } from "../../cli/version.ts";
+import { findInvalidArgument } from "../../os/process_bytes.ts";
 import { exitWith } from "./start_up.ts";
 
 const HELP = ["-h", "--help"];
@@ -133,7 +129,7 @@ async function rewriteHelpCommand(
   const found = help && findCommand(table, others);
   if (help === undefined || found === undefined) return argv;
   // With a command as the topic, only output options may follow.
-  const { parseOptions } = await import("../../core/cli/parse_options.ts");
+  const { parseOptions } = await import("../../cli/parse_options.ts");
   const { command } = await help.load();
   parseOptions(command, [found.name, ...found.args], subcommandNames(table, found.name));
   return [...others, "--help"];
@@ -169,14 +165,14 @@ async function runCommand(
     );
     return EXIT_SUCCESS;
   }
-  const { parseOptions } = await import("../../core/cli/parse_options.ts");
+  const { parseOptions } = await import("../../cli/parse_options.ts");
   const options = parseOptions(command, args, subcommandNames(table, name));
   const { json, quiet, noColor } = options;
   const color = terminalOptions.color === true && !noColor;
   const { takesStdout: isStdoutTaken } = command;
   const terminal = new Terminal({ ...terminalOptions, json, isStdoutTaken, quiet, color });
-  const { runAsService } = await import("../../core/cli/service.ts");
-  const { withRollback } = await import("../../core/cli/rollback.ts");
+  const { runAsService } = await import("../../cli/service.ts");
+  const { withRollback } = await import("../../cli/rollback.ts");
   const run = () => withRollback(terminal, () => command.run(options, terminal, table));
   const code = await runAsService(options, terminal, run);
   terminal.progress("");
@@ -205,7 +201,7 @@ async function runWithoutCommand(
     throw new UsageError(`${arg} goes after the command, as in 'mpcomm lab ${arg}'`);
   }
   if (arg.startsWith("-")) throw new UsageError(`unknown option ${quote(arg)}`);
-  const { didYouMean } = await import("../../core/cli/parse_options.ts");
+  const { didYouMean } = await import("../../cli/parse_options.ts");
   const { findTopic } = await import("./topics.ts");
   const hint = findTopic(arg) !== undefined
     ? `: it is a help topic, see 'mpcomm help ${arg}'`

@@ -1,14 +1,14 @@
 /** The program's help page. To print quickly, it doesn't load the option parser. */
 
-import type { CommandTable } from "../../core/cli/command.ts";
-import { EXIT_CODES } from "../../core/cli/exit_codes.ts";
+import type { CommandTable } from "../../cli/command.ts";
+import { EXIT_CODES } from "../../cli/exit_codes.ts";
 import {
   commandList,
   heading,
   type HelpLayout,
   joinBlocks,
   usageLines,
-} from "../../core/cli/help_page.ts";
+} from "../../cli/help_page.ts";
 import { TOPICS } from "./topics.ts";
 
 /** Returns the page that lists the commands, topics, options and exit codes. */

@@ -3,10 +3,10 @@
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { argument } from "@optique/core/primitives";
-import type { Command } from "../../core/cli/command.ts";
-import { maybe, outputOptions } from "../../core/cli/options.ts";
-import { directory, file } from "../../core/cli/values/path.ts";
-import { order } from "../../core/cli/values/order.ts";
+import type { Command } from "../../cli/command.ts";
+import { maybe, outputOptions } from "../../cli/options.ts";
+import { directory, file } from "../../cli/values/path.ts";
+import { order } from "../../cli/values/order.ts";
 import type { ReportOptions } from "./run_report.ts";
 
 const parser = merge(

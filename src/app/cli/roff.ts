@@ -5,7 +5,7 @@
  * keeps its hyphens and quotes.
  */
 
-import { wrapWords } from "../../core/cli/terminal/text_layout.ts";
+import { wrapWords } from "../../cli/terminal/text_layout.ts";
 
 /** The source is wrapped so that it stays readable. */
 const SOURCE_COLUMNS = 78;

@@ -2,9 +2,9 @@
  * Runs `mpcomm report`: reads and checks the logs, then writes the HTML report and the ShiViz file.
  */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { fileReason, overwrite } from "../../core/host/files.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { fileReason, overwrite } from "../../os/files.ts";
 import {
   type CheckedLog,
   checkLoggedRun,
@@ -12,16 +12,16 @@ import {
   isUnusable,
   reportSkipped,
   reportUncheckable,
-} from "../../multicast/cli/judge_run.ts";
-import { loggedReport } from "../../multicast/cli/logged_report.ts";
+} from "../../multicast/cli/run_verdicts.ts";
+import { loggedReport } from "../../compare/cli/logged_report.ts";
 import { protectLogs, resolvePath } from "../../multicast/cli/protect_logs.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
 import { runTitle } from "../../report/run_event.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
-import type { OutputOptions } from "../../core/cli/options.ts";
-import { formatInteger } from "../../core/protocol/plural.ts";
-import type { Order } from "../../core/protocol/process.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { formatInteger } from "../../base/plural.ts";
+import type { Order } from "../../base/process.ts";
 
 const SHIVIZ_FILE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
 

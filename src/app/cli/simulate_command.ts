@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { Command } from "../../core/cli/command.ts";
-import { type OutputOptions, outputOptions } from "../../core/cli/options.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import type { Command } from "../../cli/command.ts";
+import { type OutputOptions, outputOptions } from "../../cli/options.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 
 const parser = outputOptions;
 

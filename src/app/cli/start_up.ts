@@ -4,11 +4,11 @@
  * packages.
  */
 
-import { EXIT_FAILURE, EXIT_USAGE } from "../../core/cli/exit_codes.ts";
-import { separateEnvironment } from "../../core/host/environment.ts";
-import { keepIgnoringHangUp } from "../../core/host/hang_up.ts";
-import { ignoreSigusr1 } from "../../core/host/sigusr1.ts";
-import { reapOrphansAsInit } from "../../core/host/subprocess.ts";
+import { EXIT_FAILURE, EXIT_USAGE } from "../../cli/exit_codes.ts";
+import { separateEnvironment } from "../../os/environment.ts";
+import { keepIgnoringHangUp } from "../../os/hang_up.ts";
+import { ignoreSigusr1 } from "../../os/sigusr1.ts";
+import { reapOrphansAsInit } from "../../os/subprocess.ts";
 
 /** Deno opens files in /dev, /proc and /sys only with all of these. */
 const PERMISSIONS = ["read", "write", "net", "env", "sys", "run", "ffi", "import"] as const;

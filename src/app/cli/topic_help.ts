@@ -7,9 +7,9 @@ import {
   joinBlocks,
   pageWidth,
   seeAlso,
-} from "../../core/cli/help_page.ts";
-import type { Block, Item, Topic } from "../../core/cli/topics/topic.ts";
-import { wrapWords } from "../../core/cli/terminal/text_layout.ts";
+} from "../../cli/help_page.ts";
+import type { Block, Item, Topic } from "../../cli/topics/topic.ts";
+import { wrapWords } from "../../cli/terminal/text_layout.ts";
 
 const INDENT = 2;
 /** A longer term gets its own line, with its text below. */

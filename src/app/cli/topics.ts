@@ -1,6 +1,6 @@
 /** The index of help topics. */
 
-import type { Topic } from "../../core/cli/topics/topic.ts";
+import type { Topic } from "../../cli/topics/topic.ts";
 
 export interface TopicEntry {
   /** One line for the list of all topics. */

@@ -3,9 +3,9 @@
  * the wire and protocol layers.
  */
 
-export { MAX_DATAGRAM_BYTES } from "../../core/wire/tuples.ts";
-export { MAX_FRAME_BYTES } from "../../core/wire/framing.ts";
-export { MAX_MEMBERS as MAX_MANAGED } from "../../multicast/wire/manager_messages.ts";
+export { MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
+export { MAX_FRAME_BYTES } from "../../codec/framing.ts";
+export { MAX_MEMBERS as MAX_MANAGED } from "../../manager/wire/manager_messages.ts";
 export { MAX_GOSSIP_BYTES } from "../../gossip/wire/gossip_messages.ts";
 export { MAX_LINE_BYTES as MAX_CHAT_LINE_BYTES } from "../../chat/wire/chat_messages.ts";
 export { MAX_GROUP_SIZE, MAX_MESSAGE_BYTES } from "../../multicast/protocol/frame.ts";

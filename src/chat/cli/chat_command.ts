@@ -6,16 +6,16 @@
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { Command } from "../../core/cli/command.ts";
-import { maybe, outputOptions, required, toggle } from "../../core/cli/options.ts";
-import { secretOptions } from "../../core/cli/secret_option.ts";
-import { serviceOptions } from "../../core/cli/service.ts";
-import { wholeNumber } from "../../core/cli/values/numbers.ts";
-import { name } from "../../core/cli/values/words.ts";
-import { rate } from "../../core/cli/values/quantities.ts";
-import { linkOption } from "../../core/cli/values/link.ts";
-import { connectAddress, listenAddress } from "../../core/cli/values/address.ts";
-import { file } from "../../core/cli/values/path.ts";
+import type { Command } from "../../cli/command.ts";
+import { maybe, outputOptions, required, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
+import { name } from "../../cli/values/keywords.ts";
+import { rate } from "../../cli/values/quantities.ts";
+import { linkOption } from "../../cli/values/link.ts";
+import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { file } from "../../cli/values/path.ts";
 import type { ChatOptions } from "./run_chat.ts";
 
 const fileGroupOptions = object("A group from a file", {

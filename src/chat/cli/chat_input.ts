@@ -1,7 +1,7 @@
 /** Parses chat input into text to multicast and slash commands. */
 
-import { quote } from "../../core/cli/quote.ts";
-import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
+import { quote } from "../../cli/quote.ts";
+import { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
 /** The part of a chat session that commands act on. */

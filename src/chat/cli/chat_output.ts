@@ -1,12 +1,12 @@
 /** Prints chat events to a terminal, to a pipe, or as JSON. */
 
-import { nameList, printable } from "../../core/cli/quote.ts";
-import type { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
-import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
-import { formatRate } from "../../core/cli/values/quantities.ts";
-import { formatAddress } from "../../core/protocol/address.ts";
-import { type PathLimit, roundPath } from "../../core/protocol/path_state.ts";
-import type { FormerMember, Presence } from "../../multicast/host/standing_host.ts";
+import { nameList, printable } from "../../cli/quote.ts";
+import type { SessionCommands } from "../../cli/terminal/session_commands.ts";
+import { SessionOutput } from "../../cli/terminal/session_output.ts";
+import { formatRate } from "../../cli/values/quantities.ts";
+import { formatAddress } from "../../base/address.ts";
+import { type PathLimit, roundPath } from "../../base/path_state.ts";
+import type { FormerMember, Presence } from "../../multicast/host/named_group_host.ts";
 import type { ChatEvent } from "../host/chat_host.ts";
 
 /** The width of `HH:MM:SS `. */

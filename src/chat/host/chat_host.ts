@@ -4,15 +4,15 @@
  * @module
  */
 
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 import { ChatGroup } from "../protocol/chat_group.ts";
 import type { ChatNews } from "../protocol/chat_messages.ts";
 import {
   hashNames,
   NamedGroupHost,
   type NamedGroupHostOptions,
-} from "../../multicast/host/standing_host.ts";
-import type { Contact, Presence } from "../../multicast/protocol/standing/standing_news.ts";
+} from "../../multicast/host/named_group_host.ts";
+import type { Contact, Presence } from "../../multicast/protocol/discovery/named_group_events.ts";
 import { chatCodec } from "../wire/chat_messages.ts";
 import {
   decodeOldGreeting,

@@ -1,13 +1,13 @@
 /** A chat: a named group whose messages are lines of text, in Lamport's total order. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Application, RestoreResult } from "../../multicast/protocol/standing/application.ts";
-import { NamedGroup } from "../../multicast/protocol/standing/standing_group.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Application, RestoreResult } from "../../multicast/protocol/discovery/application.ts";
+import { NamedGroup } from "../../multicast/protocol/discovery/named_group.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
-} from "../../multicast/protocol/standing/standing_options.ts";
-import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+} from "../../multicast/protocol/discovery/named_group_options.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ChatCodec, ChatNews } from "./chat_messages.ts";
 import { toLineEvent, Transcript } from "./transcript.ts";

@@ -1,6 +1,6 @@
 /** The messages of a chat, before encoding, and the events that it reports to its user. */
 
-import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 
 /** A line of the chat, as its sender multicasts it. */
 export interface ChatLine {

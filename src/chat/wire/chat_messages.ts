@@ -6,9 +6,9 @@
 
 import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
-import { table, Tuple } from "../../core/wire/tuples.ts";
-import { type Check, integer, inUtf8, invalidField, text } from "../../core/wire/validation.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { table, Tuple } from "../../codec/tuples.ts";
+import { type Check, integer, inUtf8, invalidField, text } from "../../codec/validation.ts";
 
 /** The longest line, in bytes of UTF-8. */
 export const MAX_LINE_BYTES = 65_536;

@@ -4,9 +4,9 @@
  */
 
 import { MAX_GROUP_SIZE, MAX_SEQ } from "../../multicast/protocol/frame.ts";
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
-import { DATAGRAM_VERSION, numbered, Tuple } from "../../core/wire/tuples.ts";
-import { integer, inUtf8, text } from "../../core/wire/validation.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { DATAGRAM_VERSION, numbered, Tuple } from "../../codec/tuples.ts";
+import { integer, inUtf8, text } from "../../codec/validation.ts";
 
 const KIND = 8;
 

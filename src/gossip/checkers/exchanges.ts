@@ -3,7 +3,7 @@
  * exchanges make up for a failed exchange.
  */
 
-import { formatTime } from "../../core/history/breach_place.ts";
+import { formatTime } from "../../history/violation_location.ts";
 import type {
   Digest,
   ExchangeLimits,
@@ -14,7 +14,7 @@ import type {
 } from "../history/exchange_steps.ts";
 import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
 import { HeardRumors } from "../history/heard_rumors.ts";
-import type { GossipViolation } from "./verdict.ts";
+import type { GossipViolation } from "./violation.ts";
 
 /**
  * Checks that a digest lists exactly the rumors that its sender has seen; that it is answered with

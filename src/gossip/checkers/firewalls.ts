@@ -1,8 +1,8 @@
 /** Checks that reachable nodes stay up while a firewall blocks some links. */
 
-import { formatTime } from "../../core/history/breach_place.ts";
+import { formatTime } from "../../history/violation_location.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
-import type { GossipViolation } from "./verdict.ts";
+import type { GossipViolation } from "./violation.ts";
 
 /**
  * Checks that no node is reported down between the start of a long-lived firewall and the network's

@@ -6,8 +6,8 @@ import {
   type RumorSaid,
   type SaidRumor,
 } from "../history/gossip_history.ts";
-import type { ProcessId } from "../../core/protocol/process.ts";
-import { formatRumor, type GossipViolation, rumorLocation } from "./verdict.ts";
+import type { ProcessId } from "../../base/process.ts";
+import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /**
  * Checks that no process counts more nodes than a rumor has reached. Without faults and lost

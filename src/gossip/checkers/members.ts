@@ -4,9 +4,9 @@
  */
 
 import type { GossipHistory } from "../history/gossip_history.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { formatTime } from "../../core/history/breach_place.ts";
-import { type GossipViolation, processKey } from "./verdict.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { formatTime } from "../../history/violation_location.ts";
+import { type GossipViolation, processKey } from "./violation.ts";
 
 /**
  * Checks that each node's final membership list has exactly the nodes that are up, and that no

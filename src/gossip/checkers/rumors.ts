@@ -3,7 +3,7 @@
  * its traffic limits.
  */
 
-import { formatTime } from "../../core/history/breach_place.ts";
+import { formatTime } from "../../history/violation_location.ts";
 import {
   type GossipHistory,
   type RumorHeard,
@@ -11,9 +11,9 @@ import {
   type RumorSaid,
   type RumorSendCount,
 } from "../history/gossip_history.ts";
-import { measurePropagation } from "../history/gossip_pace.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { formatRumor, type GossipViolation, processKey, rumorLocation } from "./verdict.ts";
+import { measurePropagation } from "../history/propagation.ts";
+import type { Millis } from "../../base/process.ts";
+import { formatRumor, type GossipViolation, processKey, rumorLocation } from "./violation.ts";
 
 /** Checks that each process delivers each rumor at most once. */
 export function checkOnce({ events }: GossipHistory): GossipViolation | null {

@@ -1,10 +1,10 @@
 /** Checks that a process starts anti-entropy when it is due, and no more often. */
 
-import { formatTime } from "../../core/history/breach_place.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import { formatTime } from "../../history/violation_location.ts";
+import type { Millis } from "../../base/process.ts";
 import type { ExchangeLimits, ExchangeStep } from "../history/exchange_steps.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
-import type { GossipViolation } from "./verdict.ts";
+import type { GossipViolation } from "./violation.ts";
 
 /** How many early exchanges follow new rumors. */
 const EARLY_EXCHANGES = 2;

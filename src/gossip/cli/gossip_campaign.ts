@@ -8,11 +8,11 @@ import {
   type SimulationVerdict,
   simulatorViolations,
 } from "../../simulation/cli/finished_run.ts";
-import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_document.ts";
-import { checkGossip } from "../checkers/judge_gossip.ts";
+import { serveRuns } from "../../simulation/cli/run_worker.ts";
+import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
+import { checkGossip } from "../checkers/check_gossip.ts";
 import { gossipSwarmReport } from "../report/gossip_swarm_report.ts";
-import { GOSSIP_COVERAGE_POINTS } from "../protocol/landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
 import { type GossipFaultCounts, noGossipFaultCounts } from "../simulator/gossip_faults.ts";

@@ -1,8 +1,8 @@
 /** `mpcomm gossip`: spreads rumors from node to node until all nodes have them. */
 
-import type { Command } from "../../core/cli/command.ts";
+import type { Command } from "../../cli/command.ts";
 import { checkReaction } from "./mongering_options.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { type GossipOptions, parser } from "./gossip_command_options.ts";
 
 export const command: Command<GossipOptions> = {

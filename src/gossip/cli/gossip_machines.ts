@@ -3,14 +3,14 @@
  * the options or by prompting.
  */
 
-import { type GroupMember, loadMembers } from "../../core/cli/members_file.ts";
-import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
-import { nameList, quote } from "../../core/cli/quote.ts";
-import type { Prompt } from "../../core/cli/terminal/prompt.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
-import { isIP } from "../../core/host/resolve.ts";
+import { type GroupMember, loadMembers } from "../../cli/members_file.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { nameList, quote } from "../../cli/quote.ts";
+import type { Prompt } from "../../cli/terminal/prompt.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { parseWholeNumber } from "../../cli/values/numbers.ts";
+import { isIP } from "../../net/resolve.ts";
 import { MAX_MEMBERS } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
-import { counter, gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
+import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
+import { counter, gauge, labeled, type Metrics } from "../../os/metrics.ts";
 import type { GossipReport } from "../host/gossip_host.ts";
 
 export const GOSSIP_METRICS: Metrics<GossipReport> = {

@@ -6,10 +6,10 @@
 import { formatRumorId, type GossipEvent, type GossipHost } from "../host/gossip_host.ts";
 import { assertCanAdd, type GossipMachines } from "./gossip_machines.ts";
 import { type GossipOutput, isUp } from "./gossip_output.ts";
-import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
-import type { GroupMember } from "../../core/cli/members_file.ts";
-import { formatAddress } from "../../core/protocol/address.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { SessionCommands } from "../../cli/terminal/session_commands.ts";
+import type { GroupMember } from "../../cli/members_file.ts";
+import { formatAddress } from "../../base/address.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 
 /** The part of a node that a session uses. */
 export type GossipPort = Pick<GossipHost, "join" | "say" | "rumors" | "report">;

@@ -1,6 +1,6 @@
 /** The measures for comparing gossip settings, from one node's point of view. */
 
-import { sum } from "../../core/protocol/sum.ts";
+import { sum } from "../../base/sum.ts";
 import type { GossipReport } from "../host/gossip_host.ts";
 
 export interface MeanAndMax {

@@ -1,7 +1,7 @@
 /** The word list for `--generate`. */
 
-import { splitLines, trim, unquote } from "../../core/cli/typed_files/rows.ts";
-import { readTextFile } from "../../core/host/files.ts";
+import { splitLines, trim, unquote } from "../../cli/config_files/rows.ts";
+import { readTextFile } from "../../os/files.ts";
 
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
 

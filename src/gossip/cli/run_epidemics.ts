@@ -3,13 +3,13 @@
  * the tables of Demers et al.
  */
 
-import { plural } from "../../core/protocol/plural.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { formatNumberRange, type NumberRange } from "../../core/cli/values/numbers.ts";
+import { plural } from "../../base/plural.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatNumberRange, type NumberRange } from "../../cli/values/numbers.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
-import { formatTable } from "../../report/table.ts";
-import { grouped } from "../../report/model/event_words.ts";
+import { formatTable } from "../../base/table.ts";
+import { grouped } from "../../report/model/event_text.ts";
 import {
   type DeviationVerdict,
   PAPER_MEASURES,

@@ -1,14 +1,14 @@
 /** Runs `mpcomm gossip`: an interactive gossip node. */
 
-import { createAuthenticator } from "../../core/cli/secret_option.ts";
-import { serve } from "../../core/cli/service.ts";
-import { ChatGenerator } from "../../core/cli/random_lines.ts";
-import { Prompt } from "../../core/cli/terminal/prompt.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { inputError } from "../../core/cli/exit_codes.ts";
-import type { Authenticator } from "../../core/host/door.ts";
-import { SYSTEM_CLOCK } from "../../core/host/links/link_clock.ts";
-import { Random } from "../../core/protocol/random.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
+import { ChatGenerator } from "../../cli/random_lines.ts";
+import { Prompt } from "../../cli/terminal/prompt.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { SYSTEM_CLOCK } from "../../net/emulation/link_clock.ts";
+import { Random } from "../../base/random.ts";
 import { GossipHost, type GossipHostOptions } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
 import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./gossip_machines.ts";
@@ -23,7 +23,7 @@ import {
   hintIfAlone,
   warnIfBoundToLoopback,
   warnIfExposed,
-} from "../../core/cli/warnings.ts";
+} from "../../cli/warnings.ts";
 
 /** Runs a node until it is stopped. Returns the exit code. */
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {

@@ -1,8 +1,8 @@
 /** `mpcomm simulate gossip`: simulates single epidemics, or whole gossip networks with faults. */
 
 import type { InferValue } from "@optique/core/parser";
-import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";

@@ -3,7 +3,7 @@
  * should trigger them.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Digest, Rumor, Supply } from "../protocol/messages.ts";
 
 export type { Digest, Rumor, Supply };

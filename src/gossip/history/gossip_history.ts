@@ -1,6 +1,6 @@
 /** The history of a gossip network, as recorded by a global observer with a single clock. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ExchangeLimits, ExchangeLog } from "./exchange_steps.ts";
 
 /** Identifies a rumor by its origin, the origin's process, and a sequence number. */

@@ -6,15 +6,15 @@
  * protocol recovers.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { MAX_MEMBERS } from "../protocol/messages.ts";
-import { frameBody } from "../../core/wire/framing.ts";
+import { frameBody } from "../../codec/framing.ts";
 import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
-import { waitAtMost } from "../../core/host/pause.ts";
-import type { Authenticator } from "../../core/host/door.ts";
-import { connectTcp } from "../../core/host/tcp_client.ts";
-import type { TcpConnection } from "../../core/host/tcp_connection.ts";
+import { waitAtMost } from "../../os/pause.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
 
 /** Connections idle for this time are closed. The other side waits longer. */
 const IDLE_MS: Millis = 10_000;

@@ -19,20 +19,20 @@ import type {
   Rumor,
   RumorId,
 } from "../protocol/messages.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
 import {
   type Address,
   advertisedAddress,
   formatAddress,
   isUnspecified,
-} from "../../core/protocol/address.ts";
+} from "../../base/address.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
-import type { Authenticator, Refusals } from "../../core/host/door.ts";
-import type { LinkSpec } from "../../core/host/links/link_spec.ts";
-import { CallbackQueue } from "../../core/host/news_queue.ts";
-import { pause } from "../../core/host/pause.ts";
-import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
+import type { Authenticator, Refusals } from "../../net/authenticator.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { CallbackQueue } from "../../os/callback_queue.ts";
+import { pause } from "../../os/pause.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
 export type { MemberRecord, Rumor } from "../protocol/messages.ts";

@@ -5,9 +5,9 @@
  * them. A firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import { openTcp } from "../../core/host/tcp_client.ts";
+import type { Millis } from "../../base/process.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import { openTcp } from "../../net/tcp_client.ts";
 
 /** The maximum number of concurrent checks. Further ones are skipped. */
 const MAX_CHECKS = 64;

@@ -7,12 +7,12 @@
  * If no supply arrives in time, the initiator tries another partner.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { Digest, Rumor, RumorMessage, Supply } from "./messages.ts";
 import type { RumorStore } from "./rumor_store.ts";
 import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /**
  * The limits of one supply, in UTF-16 units of text and in rumors. A single rumor may be larger.

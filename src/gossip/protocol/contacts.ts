@@ -4,9 +4,9 @@
  * is tried at the user's address, and also where it was last seen if it has moved.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { MAX_MEMBERS, type NodeName } from "./messages.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** The range of the backoff between join requests. */
 const MIN_BACKOFF_MS: Millis = 200;

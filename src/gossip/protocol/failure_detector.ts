@@ -13,8 +13,8 @@
  * passed to `changed`.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { GossipOutbox, MembershipOptions } from "./gossip_options.ts";
 import type { MemberChange, MemberTable } from "./member_table.ts";
 import {
@@ -29,7 +29,7 @@ import {
 } from "./messages.ts";
 import { Refusals } from "./refusals.ts";
 import { Suspicions } from "./suspicions.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
 const REPEAT_FRACTION = 1 / 2;

@@ -14,10 +14,10 @@
  * Times are in milliseconds on the node's own monotonic clock.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
-import { PullLimiter } from "./asked_back.ts";
+import { PullLimiter } from "./pull_limiter.ts";
 import type { Contact } from "./contacts.ts";
 import { HotRumors } from "./hot_rumors.ts";
 import { Membership } from "./membership.ts";
@@ -44,7 +44,7 @@ import {
 } from "./gossip_options.ts";
 import { type RumorKey, RumorStore, toRumorKey } from "./rumor_store.ts";
 import { MAX_RUNS, SeenRumors } from "./seen_rumors.ts";
-import { UnconfirmedRumors } from "./farewell.ts";
+import { UnconfirmedRumors } from "./graceful_leave.ts";
 import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
 import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
 

@@ -1,6 +1,6 @@
 /** A gossip node's settings, the rules that planted bugs replace, and the interface to its host. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { GossipMessage, NodeName, Rumor } from "./messages.ts";
 
 /** Which side starts a contact: the nodes that have a rumor, the nodes that want one, or both. */

@@ -5,8 +5,8 @@
  * More Accurate Failure Detection, 2018.)
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis } from "../../base/process.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** Far above the floating-point rounding error of any uptime in milliseconds. */
 const MICROSECOND: Millis = 0.001;

@@ -5,8 +5,8 @@
  * all are up.
  */
 
-import type { Random } from "../../core/protocol/random.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Random } from "../../base/random.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import { MAX_MEMBERS, type MemberRecord, type MemberState, type NodeName } from "./messages.ts";
 
 /**

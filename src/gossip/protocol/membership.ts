@@ -16,12 +16,12 @@
  * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
  */
 
-import { Backoff } from "../../core/protocol/backoff.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import { Backoff } from "../../base/backoff.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { type Contact, Contacts } from "./contacts.ts";
 import { FailureDetector } from "./failure_detector.ts";
-import { GracefulLeave } from "./farewell.ts";
+import { GracefulLeave } from "./graceful_leave.ts";
 import type {
   GossipOptions,
   GossipOutbox,
@@ -29,7 +29,7 @@ import type {
   NodeLimits,
 } from "./gossip_options.ts";
 import { LostMembers } from "./lost_members.ts";
-import { UpdateQueue } from "./member_news.ts";
+import { UpdateQueue } from "./update_queue.ts";
 import { isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,
@@ -41,7 +41,7 @@ import type {
 } from "./messages.ts";
 import { NameClaimant, OwnRecord } from "./own_record.ts";
 import { LagFreeClock } from "./lag_free_clock.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** How many members fresh updates are pushed to, and how often per probe interval. */
 const PUSH_FANOUT = 2;

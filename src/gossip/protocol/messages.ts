@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** A node's name, which is unique among live nodes. */
 export type NodeName = string;

@@ -5,8 +5,8 @@
 
 import { isNewer, isUpState } from "./member_table.ts";
 import type { MemberRecord } from "./messages.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis } from "../../base/process.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /**
  * The outcome of comparing a reported record of our name with our own.

@@ -5,10 +5,10 @@
  * Receipts can be lost. So an origin asks again, and each node remembers how each rumor reached it.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./messages.ts";
 import { type RumorKey, toRumorKey } from "./rumor_store.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** The spread of one of this node's own rumors. */
 export interface RumorMeasure {

@@ -19,9 +19,9 @@
  * connection. A permanent firewall therefore causes at most one false report per node.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { GossipOutbox } from "./gossip_options.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { MemberTable } from "./member_table.ts";
 import {
   MAX_MEMBERS,

@@ -8,7 +8,7 @@
  * larger `k` misses fewer nodes and sends more.
  *
  * ```ts
- * import { Random } from "../../core/protocol/random.ts";
+ * import { Random } from "../../base/random.ts";
  * import { RumorMongering } from "./rumor_mongering.ts";
  *
  * const options = { mode: "push", reaction: "feedback", stop: "counter", k: 2 } as const;
@@ -23,7 +23,7 @@
  * ```
  */
 
-import type { Random } from "../../core/protocol/random.ts";
+import type { Random } from "../../base/random.ts";
 import { GOSSIP_RULES, type GossipRules, type MongeringOptions } from "./gossip_options.ts";
 
 /** The rules that planted bugs may replace. */

@@ -4,9 +4,9 @@
  */
 
 import type { Offer, Push, Rumor, RumorId } from "./messages.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { RumorKey } from "./rumor_store.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /**
  * The size of a batch in UTF-16 units, including overhead. With plain text, this is about what fits

@@ -2,7 +2,7 @@
 
 import type { Rumor, RumorId } from "./messages.ts";
 import { MAX_RUNS } from "./seen_rumors.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** A rumor's approximate memory use besides its text, in bytes. */
 const OVERHEAD_BYTES = 200;

@@ -4,7 +4,7 @@
  */
 
 import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /**
  * The maximum number of origin processes. Beyond this, the least recently heard one is forgotten,

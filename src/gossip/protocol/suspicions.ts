@@ -8,7 +8,7 @@
  * if only a few members can reach both, piggybacked updates alone may be too slow.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { NodeName } from "./messages.ts";
 
 interface Suspicion {

@@ -1,13 +1,13 @@
 /** Builds the report data for a simulated gossip network from its history. */
 
-import { sumBy } from "../../core/protocol/sum.ts";
+import { sumBy } from "../../base/sum.ts";
 import {
   GOSSIP_PROPERTY_DESCRIPTIONS,
   type GossipEvent,
   type GossipHistory,
   rumorKey,
 } from "../history/gossip_history.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import {
   excerpt,
   roundToMicros,

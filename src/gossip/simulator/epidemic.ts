@@ -19,8 +19,8 @@
 
 import type { MongeringOptions } from "../protocol/gossip_options.ts";
 import { type MongeringRules, RumorMongering } from "../protocol/rumor_mongering.ts";
-import type { Random } from "../../core/protocol/random.ts";
-import { assert } from "../../core/protocol/assert.ts";
+import type { Random } from "../../base/random.ts";
+import { assert } from "../../base/assert.ts";
 
 export { GOSSIP_MODES } from "../protocol/gossip_options.ts";
 export type { MongeringOptions };

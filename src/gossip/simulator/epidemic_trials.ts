@@ -2,8 +2,8 @@
  * Repeats an epidemic in independent trials, and collects its statistics and its course over time.
  */
 
-import { Random } from "../../core/protocol/random.ts";
-import { sum } from "../../core/protocol/sum.ts";
+import { Random } from "../../base/random.ts";
+import { sum } from "../../base/sum.ts";
 import { Epidemic, type EpidemicOptions, type EpidemicResult } from "./epidemic.ts";
 
 export const EPIDEMIC_MEASURES = ["residue", "traffic", "tLast", "tAverage"] as const;

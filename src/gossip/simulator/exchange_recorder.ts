@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type {
   ExchangeAction,
   ExchangeLog,

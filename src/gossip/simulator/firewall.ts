@@ -1,7 +1,7 @@
 /** Draws a firewall that stays for several probe rounds in an otherwise healthy network. */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
 import type { Blocking } from "./gossip_network.ts";
 

@@ -5,9 +5,9 @@
  * The probabilistic bounds fail only once in e^25, or 70 billion, cases.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { ExchangeLimits } from "../history/exchange_steps.ts";
-import { REPEATS_ON_LEAVING } from "../protocol/farewell.ts";
+import { REPEATS_ON_LEAVING } from "../protocol/graceful_leave.ts";
 import { REQUEST_TIMEOUT_MS } from "../protocol/rumor_packer.ts";
 import { BROKEN_MAX_MS } from "./gossip_network.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";

@@ -1,7 +1,7 @@
 /** Planted bugs for gossip: small variants of the real protocol, each wrong in one way. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode } from "../protocol/gossip_node.ts";
 import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/messages.ts";

@@ -2,7 +2,7 @@
 
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
-import { measurePropagation, type Propagation } from "../history/gossip_pace.ts";
+import { measurePropagation, type Propagation } from "../history/propagation.ts";
 import { mayDropRumors } from "./gossip_bounds.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 

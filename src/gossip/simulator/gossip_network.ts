@@ -3,8 +3,8 @@
  * Larger messages use connections, which are slower but reliable as long as both directions work.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import {
   drawBrokenPair,
   type Fault,

@@ -11,8 +11,8 @@ import {
   type GossipOptions,
   type GossipOutbox,
 } from "../protocol/gossip_options.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { FAULT_PERIOD_KNOB } from "../../simulation/simulator/faults.ts";
 import {
   count,

@@ -4,10 +4,10 @@
  */
 
 import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
-import { Random } from "../../core/protocol/random.ts";
+import { Random } from "../../base/random.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
-import { drawAttackerRate } from "../../simulation/simulator/stranger.ts";
+import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";

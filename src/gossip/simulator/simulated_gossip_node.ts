@@ -13,11 +13,11 @@ import {
   type MongeringOptions,
 } from "../protocol/gossip_options.ts";
 import { RumorPacker } from "../protocol/rumor_packer.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import { ExchangeRecorder } from "./exchange_recorder.ts";
-import { type Packet, unpack } from "./parcel.ts";
+import { type Packet, unpack } from "./packet.ts";
 import {
   type MachineProcess,
   SimulatedMachine,

@@ -26,8 +26,8 @@ import {
   type Rumor,
   type RumorId,
 } from "../protocol/messages.ts";
-import { readAddress } from "../../core/protocol/address.ts";
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
+import { readAddress } from "../../base/address.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import {
   type Codec,
   DATAGRAM_VERSION,
@@ -35,8 +35,8 @@ import {
   numbered,
   table,
   Tuple,
-} from "../../core/wire/tuples.ts";
-import { array, boolean, type Check, integer, invalidField } from "../../core/wire/validation.ts";
+} from "../../codec/tuples.ts";
+import { array, boolean, type Check, integer, invalidField } from "../../codec/validation.ts";
 
 /** Kinds of gossip messages, distinct from other protocols'. */
 export const GossipKind = {

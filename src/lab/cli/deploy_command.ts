@@ -1,8 +1,8 @@
 /** `mpcomm deploy`: a remote experiment that keeps running while this machine is disconnected. */
 
-import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { refuseOnWindows } from "../../core/cli/windows.ts";
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { refuseOnWindows } from "../../cli/windows.ts";
 import { type DeployOptions, deployOptions, VERBS } from "./deploy_options.ts";
 
 export const command: Command<DeployOptions> = {

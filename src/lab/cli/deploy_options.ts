@@ -9,18 +9,12 @@ import { text } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
-import {
-  defaulted,
-  maybeArgument,
-  outputOptions,
-  required,
-  toggle,
-} from "../../core/cli/options.ts";
-import { orderList } from "../../core/cli/values/order.ts";
-import { directory, file } from "../../core/cli/values/path.ts";
-import { anyText } from "../../core/cli/values/value_parser.ts";
-import { word } from "../../core/cli/values/words.ts";
-import { experimentOptions, messageCount } from "../../multicast/cli/experiment_options.ts";
+import { defaulted, maybeArgument, outputOptions, required, toggle } from "../../cli/options.ts";
+import { orderList } from "../../cli/values/order.ts";
+import { directory, file } from "../../cli/values/path.ts";
+import { anyText } from "../../cli/values/value_parser.ts";
+import { word } from "../../cli/values/keywords.ts";
+import { experimentOptions, messageCount } from "../../compare/cli/experiment_options.ts";
 import { hostOptions, networkOptions } from "./lab_options.ts";
 
 /** The verbs and their help texts. */

@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { refuseOnWindows } from "../../core/cli/windows.ts";
-import { checkLive, checkLog, checkSenders } from "../../multicast/cli/experiment_options.ts";
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { refuseOnWindows } from "../../cli/windows.ts";
+import { checkLive, checkLog, checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { DEFAULT_PEERS, type LabOptions, labOptions } from "./lab_options.ts";
 

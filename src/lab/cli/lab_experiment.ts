@@ -2,29 +2,29 @@
  * Code shared by local and remote labs: the arguments of the processes, and their start-up order.
  */
 
-import type { Signals } from "../../core/cli/signals.ts";
+import type { Signals } from "../../cli/signals.ts";
 import {
   isInBackground,
   LAB_TYPED,
   LAB_VARIABLE,
   TITLE_VARIABLE,
-} from "../../core/cli/terminal/standard_input.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { formatLinkOverride, type LinkSpec } from "../../core/host/links/link_spec.ts";
-import { commandLine } from "../../core/host/shell_quote.ts";
-import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
-import { liveArgs } from "../../multicast/cli/experiment_options.ts";
+} from "../../cli/terminal/standard_input.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatLinkOverride, type LinkSpec } from "../../net/emulation/link_spec.ts";
+import { commandLine } from "../../os/shell_quote.ts";
+import { ORDERS, type ProcessId } from "../../base/process.ts";
+import { liveArgs } from "../../compare/cli/experiment_options.ts";
 import {
   type FaultOptions,
   firstFaultOption,
   messagesToOutlast,
 } from "../../multicast/cli/fault_options.ts";
-import { type Experiment, experimentArgs } from "../../multicast/cli/experiment_words.ts";
+import { type Experiment, experimentArgs } from "../../compare/cli/format_experiment.ts";
 import {
   formatLabProvenance,
   type LabProvenance,
   PROVENANCE_VARIABLE,
-} from "../../multicast/cli/lab_messages.ts";
+} from "../../compare/cli/lab_messages.ts";
 import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { DEFAULT_MESSAGES, type LabOptions } from "./lab_options.ts";

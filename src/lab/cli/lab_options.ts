@@ -6,20 +6,20 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
-import { secretOption } from "../../core/cli/secret_option.ts";
-import { linkOption } from "../../core/cli/values/link.ts";
-import { seconds, wholeNumber } from "../../core/cli/values/numbers.ts";
-import { orderList } from "../../core/cli/values/order.ts";
-import { directory, file } from "../../core/cli/values/path.ts";
-import { percentage } from "../../core/cli/values/quantities.ts";
-import { topology } from "../../core/cli/values/topology.ts";
-import { ORDERS } from "../../core/protocol/process.ts";
+import { maybe, outputOptions, toggle } from "../../cli/options.ts";
+import { secretOption } from "../../cli/secret_option.ts";
+import { linkOption } from "../../cli/values/link.ts";
+import { seconds, wholeNumber } from "../../cli/values/numbers.ts";
+import { orderList } from "../../cli/values/order.ts";
+import { directory, file } from "../../cli/values/path.ts";
+import { percentage } from "../../cli/values/quantities.ts";
+import { topology } from "../../cli/values/topology.ts";
+import { ORDERS } from "../../base/process.ts";
 import {
   experimentOptions,
   liveOptions,
   messageCount,
-} from "../../multicast/cli/experiment_options.ts";
+} from "../../compare/cli/experiment_options.ts";
 import { faultOptions } from "../../multicast/cli/fault_options.ts";
 
 /** The default number of local processes. */

@@ -5,15 +5,15 @@
  * @module
  */
 
-import { EXIT_FAILURE } from "../../core/cli/exit_codes.ts";
-import { formatLabTerminal, RELAY_VARIABLE } from "../../core/cli/lab_relay.ts";
-import { loadSecretLine } from "../../core/cli/secret_option.ts";
-import { catchSignals, type Signals } from "../../core/cli/signals.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { newSecret } from "../../core/host/secret_file.ts";
-import { formatAddress } from "../../core/protocol/address.ts";
-import { plural } from "../../core/protocol/plural.ts";
-import { checkSenders } from "../../multicast/cli/experiment_options.ts";
+import { EXIT_FAILURE } from "../../cli/exit_codes.ts";
+import { formatLabTerminal, RELAY_VARIABLE } from "../../cli/lab_relay.ts";
+import { loadSecretLine } from "../../cli/secret_option.ts";
+import { catchSignals, type Signals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { newSecret } from "../../net/secret_file.ts";
+import { formatAddress } from "../../base/address.ts";
+import { plural } from "../../base/plural.ts";
+import { checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { announceReport } from "../../report/cli/write_report.ts";
 import { LabProcesses, type OutputReader } from "../host/lab_processes.ts";
@@ -21,10 +21,10 @@ import { remotePath } from "../host/remote_executable.ts";
 import { checkNetwork } from "./check/check_hosts.ts";
 import { Executables } from "./hosts/executables.ts";
 import { forEachHost, printFailures } from "./hosts/host_failures.ts";
-import { resolveAliases } from "./hosts/host_names.ts";
+import { resolveAliases } from "./hosts/ssh_aliases.ts";
 import { type Inventory, readInventory } from "./hosts/inventory_file.ts";
 import { describeExperiment, startManager, startPeers } from "./hosts/inventory_group.ts";
-import { SupervisedHosts } from "./hosts/kept_hosts.ts";
+import { SupervisedHosts } from "./hosts/supervised_hosts.ts";
 import { LabHosts } from "./hosts/lab_hosts.ts";
 import type { LabOptions } from "./lab_options.ts";
 import {

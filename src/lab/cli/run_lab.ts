@@ -5,13 +5,13 @@
  * @module
  */
 
-import { inputError } from "../../core/cli/exit_codes.ts";
-import { nameList } from "../../core/cli/quote.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { checkTopologyRereadable, loadTopology } from "../../core/cli/topology_file.ts";
-import { regionOf, type Topology } from "../../core/host/links/topology.ts";
-import { START_PORT_VARIABLE, StartSignalListener } from "../../multicast/cli/lab_messages.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import { nameList } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
+import { regionOf, type Topology } from "../../net/emulation/topology.ts";
+import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_messages.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
 import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 import {
@@ -25,7 +25,7 @@ import {
   runExperiment,
   untilEnter,
 } from "./lab_experiment.ts";
-import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../core/cli/secret_option.ts";
+import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts";
 
 const DEFAULT_TOPOLOGY = "aws-2020";
 

@@ -1,6 +1,6 @@
 /** Starts and stops the child processes of a lab. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { collect, findLine, lastLine } from "./child_output.ts";
 import {
   type LabChild,
@@ -10,7 +10,7 @@ import {
   signalChild,
   waitOrKill,
   writeText,
-} from "./lab_place.ts";
+} from "./launcher.ts";
 
 /** The grace period before a process is killed. */
 const EXIT_GRACE_MS: Millis = 3000;

@@ -2,7 +2,7 @@
  * The roles of hosts, the network paths between them, and the probes' reports about those paths.
  */
 
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 
 export const ROLES = ["manager", "peer", "compare"] as const;
 

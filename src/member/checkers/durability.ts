@@ -7,7 +7,7 @@
  * of a minority that continues.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   formatTime,
   type MemberEvent,

@@ -6,7 +6,7 @@
  * for.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type {
   Ending,
   MemberEvent,

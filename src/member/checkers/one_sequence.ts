@@ -11,7 +11,7 @@
  * encounters one.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   type Bootstrapped,
   formatTime,

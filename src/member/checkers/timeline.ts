@@ -1,6 +1,6 @@
 /** Formats a history as a readable timeline. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   formatTime,
   type MemberEvent,

@@ -1,14 +1,14 @@
 /** The campaign plan of `simulate member`. */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, KeptRun } from "../../simulation/cli/campaign_plan.ts";
 import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
-import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_document.ts";
-import { checkMembers } from "../checkers/judge_members.ts";
+import { serveRuns } from "../../simulation/cli/run_worker.ts";
+import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_report.ts";
+import { checkMembers } from "../checkers/check_members.ts";
 import { buildTimeline } from "../checkers/timeline.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
 import { MEMBER_COSTS } from "../simulator/member_costs.ts";

@@ -2,23 +2,16 @@
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { Command } from "../../core/cli/command.ts";
-import {
-  defaulted,
-  maybe,
-  outputOptions,
-  renamed,
-  required,
-  toggle,
-} from "../../core/cli/options.ts";
-import { secretOptions } from "../../core/cli/secret_option.ts";
-import { serviceOptions } from "../../core/cli/service.ts";
-import { connectAddress, listenAddress } from "../../core/cli/values/address.ts";
-import { linkOption } from "../../core/cli/values/link.ts";
-import { file } from "../../core/cli/values/path.ts";
-import { duration } from "../../core/cli/values/quantities.ts";
-import { name, word } from "../../core/cli/values/words.ts";
-import { refuseOnWindows } from "../../core/cli/windows.ts";
+import type { Command } from "../../cli/command.ts";
+import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { linkOption } from "../../cli/values/link.ts";
+import { file } from "../../cli/values/path.ts";
+import { duration } from "../../cli/values/quantities.ts";
+import { name, word } from "../../cli/values/keywords.ts";
+import { refuseOnWindows } from "../../cli/windows.ts";
 import type { MemberOptions } from "./run_member.ts";
 
 /** Matches the prefix of a Windows named pipe: `\\.\pipe\`. */

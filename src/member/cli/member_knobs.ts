@@ -6,7 +6,7 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import { outputOptions, toggle } from "../../core/cli/options.ts";
+import { outputOptions, toggle } from "../../cli/options.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";

@@ -3,9 +3,9 @@
  * `/ready`.
  */
 
-import { nameList } from "../../core/cli/quote.ts";
-import { reportReadiness } from "../../core/cli/service.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { nameList } from "../../cli/quote.ts";
+import { reportReadiness } from "../../cli/service.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { ProgramEvent } from "../host/program_member.ts";
 import type { Phase, Start } from "../host/program_readiness.ts";
 

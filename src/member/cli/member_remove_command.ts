@@ -8,11 +8,11 @@ import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
-import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { outputOptions, toggle } from "../../core/cli/options.ts";
-import { secretOptions } from "../../core/cli/secret_option.ts";
-import { name } from "../../core/cli/values/words.ts";
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { outputOptions, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { name } from "../../cli/values/keywords.ts";
 import { groupOptions, timeoutOption } from "./operator_options.ts";
 import type { MemberRemoveOptions } from "./run_member_remove.ts";
 

@@ -5,9 +5,9 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { Command } from "../../core/cli/command.ts";
-import { outputOptions } from "../../core/cli/options.ts";
-import { secretOptions } from "../../core/cli/secret_option.ts";
+import type { Command } from "../../cli/command.ts";
+import { outputOptions } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
 import { groupOptions, timeoutOption } from "./operator_options.ts";
 import type { MemberStatusOptions } from "./run_member_status.ts";
 

@@ -3,11 +3,11 @@
 import { object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { InferValue } from "@optique/core/parser";
-import { defaulted, maybe, required } from "../../core/cli/options.ts";
-import { connectAddress } from "../../core/cli/values/address.ts";
-import { file } from "../../core/cli/values/path.ts";
-import { duration } from "../../core/cli/values/quantities.ts";
-import { name } from "../../core/cli/values/words.ts";
+import { defaulted, maybe, required } from "../../cli/options.ts";
+import { connectAddress } from "../../cli/values/address.ts";
+import { file } from "../../cli/values/path.ts";
+import { duration } from "../../cli/values/quantities.ts";
+import { name } from "../../cli/values/keywords.ts";
 
 /** Either a manager and a group's name, or a members file. */
 export const groupOptions = or(

@@ -1,24 +1,24 @@
 /** Runs `mpcomm member`. */
 
 import { hostname } from "node:os";
-import { AUTHENTICATOR_METRICS } from "../../core/cli/common_metrics.ts";
-import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../core/cli/exit_codes.ts";
-import type { OutputOptions } from "../../core/cli/options.ts";
-import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
-import { serveMetrics, type ServiceOptions } from "../../core/cli/service.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { describeMalformed } from "../../core/cli/warnings.ts";
-import type { LinkSpec } from "../../core/host/links/link_spec.ts";
-import { waitAtMost } from "../../core/host/pause.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import type { Millis, Order } from "../../core/protocol/process.ts";
+import { AUTHENTICATOR_METRICS } from "../../cli/common_metrics.ts";
+import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import { serveMetrics, type ServiceOptions } from "../../cli/service.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeMalformed } from "../../cli/warnings.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { waitAtMost } from "../../os/pause.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import {
   listedGroup,
   registeredGroup,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
-import type { GroupSource } from "../../multicast/host/standing_host.ts";
+import type { GroupSource } from "../../multicast/host/named_group_host.ts";
 import { type BootstrapPolicy, ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";

@@ -1,13 +1,13 @@
 /** Runs `mpcomm member status`. */
 
-import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
-import type { OutputOptions } from "../../core/cli/options.ts";
-import { nameList, printable } from "../../core/cli/quote.ts";
-import type { SecretOptions } from "../../core/cli/secret_option.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { formatAddress } from "../../core/protocol/address.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { formatTable } from "../../report/table.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { nameList, printable } from "../../cli/quote.ts";
+import type { SecretOptions } from "../../cli/secret_option.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatAddress } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { formatTable } from "../../base/table.ts";
 import type {
   Finding,
   GroupSurvey,
@@ -15,7 +15,7 @@ import type {
   ReportedView,
   StatusReply,
 } from "../host/group_survey.ts";
-import { GroupAdminClient } from "./operated_group.ts";
+import { GroupAdminClient } from "./group_admin_client.ts";
 import type { GroupOptions } from "./operator_options.ts";
 
 export type MemberStatusOptions = GroupOptions & SecretOptions & OutputOptions & {

@@ -1,6 +1,6 @@
 /** `mpcomm simulate member`: simulates a group of `mpcomm member` processes. */
 
-import type { Command } from "../../core/cli/command.ts";
+import type { Command } from "../../cli/command.ts";
 import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";

@@ -3,7 +3,7 @@
  * the faults injected into the processes, the manager and the network.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** Numbers the processes of a run from 0. A restarted member is a new process. */
 export type ProcessNumber = number;

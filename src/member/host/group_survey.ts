@@ -1,6 +1,6 @@
 /** Queries all processes of a group for their status, and summarizes the replies. */
 
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import type { MemberResult } from "../../multicast/host/member_client.ts";
 import type { ReportedView, StatusReply } from "../../multicast/wire/member_requests.ts";
 

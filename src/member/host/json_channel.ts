@@ -1,7 +1,7 @@
 /** The JSON Lines encoding of a program's channel. */
 
 import { Buffer, isUtf8 } from "node:buffer";
-import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
+import { LineBuffer, printableAscii } from "../../os/line_buffer.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import {
   type Channel,

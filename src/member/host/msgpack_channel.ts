@@ -4,8 +4,8 @@
  */
 
 import { Buffer } from "node:buffer";
-import { frameBody, FrameReader } from "../../core/wire/framing.ts";
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
+import { frameBody, FrameReader } from "../../codec/framing.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import {
   type Channel,

@@ -3,16 +3,19 @@
  */
 
 import type { Readable, Writable } from "node:stream";
-import { waitAtMost } from "../../core/host/pause.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import type { Order } from "../../core/protocol/process.ts";
+import { waitAtMost } from "../../os/pause.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import type { Order } from "../../base/process.ts";
 import {
   type FormerMember,
   NamedGroupHost,
   type NamedGroupHostOptions,
-} from "../../multicast/host/standing_host.ts";
-import type { WaitReason } from "../../multicast/protocol/standing/group_status.ts";
-import type { Awaited, NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+} from "../../multicast/host/named_group_host.ts";
+import type { WaitReason } from "../../multicast/protocol/discovery/group_status.ts";
+import type {
+  Awaited,
+  NamedGroupEvent,
+} from "../../multicast/protocol/discovery/named_group_events.ts";
 import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";

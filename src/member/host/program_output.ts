@@ -7,7 +7,7 @@
  */
 
 import type { Writable } from "node:stream";
-import { waitAtMost } from "../../core/host/pause.ts";
+import { waitAtMost } from "../../os/pause.ts";
 import type { Channel } from "./channel.ts";
 
 /** A program whose backlog exceeds this is behind until it has read everything. */

@@ -10,7 +10,7 @@ import { existsSync, fstatSync, lstatSync } from "node:fs";
 import { createServer, Socket } from "node:net";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
-import { makeSocketFolder } from "../../core/host/files.ts";
+import { makeSocketFolder } from "../../os/files.ts";
 
 export interface ProgramStreams {
   readonly input: Readable;

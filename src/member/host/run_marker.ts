@@ -8,9 +8,9 @@
 
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import { replaceDurably } from "../../core/host/durable_file.ts";
-import { fileReason } from "../../core/host/files.ts";
-import { stateFolder } from "../../core/host/state_folder.ts";
+import { replaceDurably } from "../../os/durable_file.ts";
+import { fileReason } from "../../os/files.ts";
+import { stateFolder } from "../../os/state_folder.ts";
 
 const FORMAT = 1;
 

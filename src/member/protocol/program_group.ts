@@ -6,15 +6,15 @@
  * notifies the others, which multicast nothing until it has caught up.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Application, RestoreResult } from "../../multicast/protocol/standing/application.ts";
-import { NamedGroup } from "../../multicast/protocol/standing/standing_group.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Application, RestoreResult } from "../../multicast/protocol/discovery/application.ts";
+import { NamedGroup } from "../../multicast/protocol/discovery/named_group.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
-} from "../../multicast/protocol/standing/standing_options.ts";
-import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
-import type { GroupStats } from "../../multicast/protocol/views/group_figures.ts";
+} from "../../multicast/protocol/discovery/named_group_options.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
+import type { GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import { describeDivergence, describeUnmerged } from "./divergence.ts";
 import {

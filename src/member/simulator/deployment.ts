@@ -3,8 +3,8 @@
  * processes, and rolls out changes of the members file.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Contact } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
 import { DOMAIN, type Machine } from "./machine_network.ts";
 import type { MemberWorld } from "./member_world.ts";

@@ -1,7 +1,7 @@
 /** Injects the faults of a simulated member group. Each kind of fault is one method. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { PartitionMode } from "../../simulation/simulator/faults.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
 import type { Deployment } from "./deployment.ts";

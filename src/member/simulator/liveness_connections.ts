@@ -3,7 +3,7 @@
  * The real ones are in `LivenessMonitor`.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { MemberProcess, MemberWorld } from "./member_world.ts";
 

@@ -1,7 +1,7 @@
 /** Planted bugs for the member simulator. Each wraps the real protocol to remove one safeguard. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Millis } from "../../base/process.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";

@@ -1,6 +1,6 @@
 /** The costs of a simulated run of a member group. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { MemberHistory } from "../history/member_history.ts";
 import type { MemberSimulationOptions } from "./member_options.ts";

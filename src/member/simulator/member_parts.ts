@@ -1,12 +1,12 @@
 /** The real components of a simulated group. A planted bug replaces one of them. */
 
-import type { Millis, Order } from "../../core/protocol/process.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import {
   type Registrant,
   Registry,
   type RegistryOptions,
-} from "../../multicast/protocol/registry.ts";
-import type { NamedGroupOutbox } from "../../multicast/protocol/standing/standing_options.ts";
+} from "../../manager/protocol/registry.ts";
+import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import { type Program, ProgramGroup, type ProgramGroupOptions } from "../protocol/program_group.ts";
 

@@ -3,7 +3,7 @@
  * group must recover.
  */
 
-import type { Random } from "../../core/protocol/random.ts";
+import type { Random } from "../../base/random.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";

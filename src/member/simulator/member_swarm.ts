@@ -1,6 +1,6 @@
 /** Swarm testing for member groups: each seed draws its own deployment, load and faults. */
 
-import { Random } from "../../core/protocol/random.ts";
+import { Random } from "../../base/random.ts";
 import {
   type MemberFaults,
   type MemberSimulationOptions,

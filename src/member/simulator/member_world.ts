@@ -1,6 +1,6 @@
 /** The state that the components of a simulated group share. */
 
-import type { Random } from "../../core/protocol/random.ts";
+import type { Random } from "../../base/random.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type {
   Ending,
@@ -8,10 +8,13 @@ import type {
   ProcessNumber,
   UntimedEvent,
 } from "../history/member_history.ts";
-import type { Contact, NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type {
+  Contact,
+  NamedGroupEvent,
+} from "../../multicast/protocol/discovery/named_group_events.ts";
+import type { Millis } from "../../base/process.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
-import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
+import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
 import type { Machine, MachineNetwork } from "./machine_network.ts";
 import type { MemberCounts, MemberSimulationOptions } from "./member_options.ts";
 import type { DatagramCodecClass, MemberParts } from "./member_parts.ts";

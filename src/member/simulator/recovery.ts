@@ -7,7 +7,7 @@
  * detect the split.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { SPLIT_DETECTED_WITHIN_MS } from "../history/member_history.ts";
 import type { Deployment } from "./deployment.ts";
 import type { MemberWorld } from "./member_world.ts";

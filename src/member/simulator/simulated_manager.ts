@@ -3,8 +3,8 @@
  * be restarted.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Registrant, Registry, RegistryOptions } from "../../multicast/protocol/registry.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Registrant, Registry, RegistryOptions } from "../../manager/protocol/registry.ts";
 import type { Machine } from "./machine_network.ts";
 import type { ManagerProcess, MemberWorld } from "./member_world.ts";
 

@@ -3,12 +3,15 @@
  * and timers in place of `NamedGroupHost` and `ProgramMember`.
  */
 
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import { fnv1a } from "../../core/protocol/fnv.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { MemberRoutes } from "../../multicast/protocol/standing/member_routes.ts";
-import type { Contact, NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
-import type { NamedGroupOutbox } from "../../multicast/protocol/standing/standing_options.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import { fnv1a } from "../../base/fnv.ts";
+import type { Millis } from "../../base/process.ts";
+import { MemberRoutes } from "../../multicast/protocol/discovery/member_routes.ts";
+import type {
+  Contact,
+  NamedGroupEvent,
+} from "../../multicast/protocol/discovery/named_group_events.ts";
+import type { NamedGroupOutbox } from "../../multicast/protocol/discovery/named_group_options.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";

@@ -3,7 +3,7 @@
  * `--replace`.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { listedName } from "./simulated_registration.ts";

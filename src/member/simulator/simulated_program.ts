@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Millis } from "../../base/process.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { MessageNumber } from "../history/member_history.ts";
 import type { Program } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";

@@ -3,10 +3,10 @@
  * them: it registers, renews its lease, reports its view, and reads the member list.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { isSameAddress, type RecordedProcess } from "../../multicast/protocol/group_record.ts";
-import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
-import type { Contact } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Millis } from "../../base/process.ts";
+import { isSameAddress, type RecordedProcess } from "../../manager/protocol/group_record.ts";
+import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
+import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { ManagerProcess, MemberProcess, MemberWorld } from "./member_world.ts";
 
 const GROUP = "group";

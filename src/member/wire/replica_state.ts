@@ -1,7 +1,7 @@
 /** Encodes a replica's state: a length-prefixed msgpack header, then the snapshot, then the log. */
 
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
-import { HEADER_BYTES, readFrameLength, writeFrameLength } from "../../core/wire/framing.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { HEADER_BYTES, readFrameLength, writeFrameLength } from "../../codec/framing.ts";
 import {
   array,
   boolean,
@@ -10,7 +10,7 @@ import {
   nullable,
   record,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 import type { StateCodec } from "../protocol/program_group.ts";
 import type { Mark, ReplicaState, Sender } from "../protocol/replica_log.ts";
 

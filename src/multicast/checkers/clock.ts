@@ -15,7 +15,7 @@
  * Lamport 1978, section 1, conditions C1 and C2.
  */
 
-import { DELIVER, MULTICAST, RECEIVE } from "../../core/history/journal.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../../history/journal.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 import { holds, inconclusive, type Verdict, violated } from "./verdict.ts";
 

@@ -8,7 +8,7 @@
  * anywhere, or if all sets have the same fingerprint.
  */
 
-import { sumBy } from "../../core/protocol/sum.ts";
+import { sumBy } from "../../base/sum.ts";
 import type { DigestLog, DigestRun } from "./digest_run.ts";
 import {
   areDuplicatesKnown,

@@ -15,7 +15,7 @@
  * Hadzilacos and Toueg 1994, section 3.2.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import { holdsUnless, inconclusive, type Property, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 

@@ -9,9 +9,9 @@
  * The others' deliveries are at most partly known, so they never count as lost or out of order.
  */
 
-import { sum } from "../../core/protocol/sum.ts";
-import { MULTICAST } from "../../core/history/journal.ts";
-import type { Run } from "../../core/history/run.ts";
+import { sum } from "../../base/sum.ts";
+import { MULTICAST } from "../../history/journal.ts";
+import type { Run } from "../../history/run.ts";
 import { countInversions, countMoved } from "./displacement.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 

@@ -6,9 +6,9 @@
  * periods and the bound.
  */
 
-import type { Run } from "../../core/history/run.ts";
-import { DELIVER, type JournalColumns, MULTICAST } from "../../core/history/journal.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Run } from "../../history/run.ts";
+import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Sighting } from "../history/message_index.ts";
 import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 

@@ -14,7 +14,7 @@
  * A quorum is a majority of the view, or includes every member that is really alive.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import type {
   Accepted,
   BallotBody,

@@ -12,7 +12,7 @@
  */
 
 import type { Sighting } from "../history/message_index.ts";
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 
 /** The properties, in reporting order. */
 export const PROPERTIES = [

@@ -14,7 +14,7 @@
  * Birman and Joseph 1987; Chockler, Keidar and Vitenberg 2001, section 3.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import type { GroupView, GroupViews } from "../history/group_views.ts";
 import type { MessageIndex } from "../history/message_index.ts";
 import { holds, inconclusive, type Verdict, violatedBy } from "./verdict.ts";

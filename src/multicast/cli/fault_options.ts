@@ -5,19 +5,19 @@ import { map, multiple } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { defaulted, renamed } from "../../core/cli/options.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { defaulted, renamed } from "../../cli/options.ts";
 import {
   checkPlan,
   PLAN_OPTIONS,
   plannedCuts,
   plannedIntervals,
   plannedMoments,
-} from "../../core/cli/values/fault_plan.ts";
-import { type DurationRange, formatDuration } from "../../core/host/parse_quantity.ts";
-import { duration } from "../../core/cli/values/quantities.ts";
-import type { FaultPlan, PlannedFault } from "../../core/protocol/fault_plan.ts";
-import type { Millis, Order } from "../../core/protocol/process.ts";
+} from "../../cli/values/fault_plan.ts";
+import { type DurationRange, formatDuration } from "../../os/parse_quantity.ts";
+import { duration } from "../../cli/values/quantities.ts";
+import type { FaultPlan, PlannedFault } from "../../base/fault_plan.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import { FAILURE_TIMEOUT_MS, isPlanned, plannedMs } from "../host/fault_player.ts";
 
 /** A fault plan and the failure detector's timeout. */

@@ -1,7 +1,7 @@
 /** The metrics shared by all commands that join a group. */
 
-import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
-import { counter, gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
+import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
+import { counter, gauge, labeled, type Metrics } from "../../os/metrics.ts";
 import type { GroupStats, GroupTraffic } from "../host/group_network.ts";
 
 export const GROUP_METRICS: Metrics<GroupStats & GroupTraffic> = {

@@ -3,19 +3,15 @@
  * listen address.
  */
 
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
-import { nameList } from "../../core/cli/quote.ts";
-import {
-  warnIfBoundToLoopback,
-  warnIfExposed,
-  warnIfUnreachable,
-} from "../../core/cli/warnings.ts";
-import type { Authenticator } from "../../core/host/door.ts";
-import type { Address } from "../../core/protocol/address.ts";
-import type { GroupSource } from "../host/standing_host.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { nameList } from "../../cli/quote.ts";
+import { warnIfBoundToLoopback, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { Address } from "../../base/address.ts";
+import type { GroupSource } from "../host/named_group_host.ts";
 
 /** Returns a group whose members register with a manager. */
 export function registeredGroup(

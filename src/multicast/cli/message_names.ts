@@ -1,6 +1,6 @@
 /** Explains the notation for messages in findings: 0:7 is the seventh message of process 0. */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 
 /** Matches a sender, as the logs name it, and a sequence number. */
 const NAME = /(?<!\S)([^\s:]+):(\d+)(?=[\s.,]|$)/;

@@ -1,12 +1,12 @@
 /** The campaign plan of `simulate order`. */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { inputError } from "../../core/cli/exit_codes.ts";
-import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
-import { loadTopology } from "../../core/cli/topology_file.ts";
-import { createTopology, regionOf, type Topology } from "../../core/host/links/topology.ts";
-import type { CoveragePoint } from "../../core/protocol/landmark.ts";
-import type { Order } from "../../core/protocol/process.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { loadTopology } from "../../cli/topology_file.ts";
+import { createTopology, regionOf, type Topology } from "../../net/emulation/topology.ts";
+import type { CoveragePoint } from "../../base/coverage.ts";
+import type { Order } from "../../base/process.ts";
 import { counted } from "../../report/model/formats.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type {
@@ -18,15 +18,15 @@ import type {
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { replayCommand } from "../../simulation/cli/replay_command.ts";
-import { serveRuns } from "../../simulation/cli/run_server.ts";
+import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
-import { minimalArgs } from "../../simulation/cli/spelling.ts";
+import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
 import type { SavedTopology } from "../../simulation/host/trace_file.ts";
-import { promised } from "../checkers/judge.ts";
+import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
 import { ORDER_COSTS } from "../simulator/order_costs.ts";
-import { requiredCoverage } from "../protocol/landmarks.ts";
+import { requiredCoverage } from "../protocol/coverage.ts";
 import { type Bug, ORDER_BUGS } from "../simulator/order_bugs.ts";
 import {
   noOrderCounts,
@@ -39,8 +39,8 @@ import { planEndMs } from "../simulator/order_faults.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
 import { drawOrderRun } from "../simulator/order_swarm.ts";
 import { explainNameOnce } from "./message_names.ts";
-import { checkSimulation } from "./judge_simulation.ts";
-import { saveSimulation } from "./keep_simulation.ts";
+import { checkSimulation } from "./check_simulation.ts";
+import { saveSimulation } from "./save_simulation.ts";
 import {
   checkPlans,
   defaultMessageCount,

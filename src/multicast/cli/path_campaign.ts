@@ -1,13 +1,13 @@
 /** The campaign plan of `simulate path`. */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { formatTable } from "../../report/table.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatTable } from "../../base/table.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
-import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { formatBitRate } from "../../core/cli/values/bit_rate.ts";
+import { serveRuns } from "../../simulation/cli/run_worker.ts";
+import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { PATH_COSTS } from "../simulator/path_measures.ts";
 import {
@@ -20,7 +20,7 @@ import {
 } from "../simulator/path_options.ts";
 import { PathSimulation } from "../simulator/path_simulation.ts";
 import { drawPath } from "../simulator/path_swarm.ts";
-import { checkPath } from "./judge_path.ts";
+import { checkPath } from "./check_path.ts";
 import { ALL_PATH_KNOBS, PATH_SIZES, plainPath, type SimulatePathOptions } from "./path_knobs.ts";
 
 export type PathRun = FinishedRun<PathOptions, PathResult>;

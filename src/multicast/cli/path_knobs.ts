@@ -6,9 +6,9 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
-import { order } from "../../core/cli/values/order.ts";
-import type { Order } from "../../core/protocol/process.ts";
+import { maybe, outputOptions, toggle } from "../../cli/options.ts";
+import { order } from "../../cli/values/order.ts";
+import type { Order } from "../../base/process.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";

@@ -1,9 +1,9 @@
 /** Prevents commands from overwriting their own input logs, or logs that mpcomm didn't write. */
 
 import { isRunFile } from "../host/log_directory.ts";
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Order } from "../../core/protocol/process.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { Order } from "../../base/process.ts";
 import { makeOutputFolder } from "../../report/cli/write_report.ts";
 import { checkRunFolder } from "../host/run_folder.ts";
 

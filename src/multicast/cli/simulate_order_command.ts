@@ -1,7 +1,7 @@
 /** `mpcomm simulate order`: simulates ordered multicast. */
 
-import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";

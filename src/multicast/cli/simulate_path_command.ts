@@ -1,6 +1,6 @@
 /** `mpcomm simulate path`: simulates congestion control on a bottleneck path. */
 
-import type { Command } from "../../core/cli/command.ts";
+import type { Command } from "../../cli/command.ts";
 import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { parser, type SimulatePathOptions } from "./path_knobs.ts";

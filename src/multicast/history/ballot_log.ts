@@ -1,6 +1,6 @@
 /** The Paxos messages of a run's view changes, as seen by an external observer. */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 

@@ -3,7 +3,7 @@
  * deliveries under another name.
  */
 
-import { EVENT_KINDS } from "../../core/history/journal.ts";
+import { EVENT_KINDS } from "../../history/journal.ts";
 
 /** An example of a delivery event. */
 export const EXAMPLE = '{"event":"deliver","process":1,"sender":0,"seq":1}';

@@ -1,7 +1,7 @@
 /** Measures the latency from multicast to delivery, and the delivery rate. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { LatencyOf } from "../../core/history/run.ts";
+import type { Millis } from "../../base/process.ts";
+import type { LatencyOf } from "../../history/run.ts";
 import type { DeliveryLog, MessageIndex } from "./message_index.ts";
 
 /** The reported points of a distribution, in the unit of its values. */

@@ -4,12 +4,12 @@
  * @module
  */
 
-import { Journal } from "../../core/history/journal.ts";
-import type { Problem } from "../../core/history/json_lines.ts";
-import type { ParsedLog, RunMark } from "../../core/history/parse_log.ts";
-import { type ProcessKey, type ProcessKeys } from "../../core/history/process_keys.ts";
-import type { LatencyOf, Run } from "../../core/history/run.ts";
-import { type ProcessId } from "../../core/protocol/process.ts";
+import { Journal } from "../../history/journal.ts";
+import type { Problem } from "../../history/json_lines.ts";
+import type { ParsedLog, RunMark } from "../../history/parse_log.ts";
+import { type ProcessKey, type ProcessKeys } from "../../history/process_keys.ts";
+import type { LatencyOf, Run } from "../../history/run.ts";
+import { type ProcessId } from "../../base/process.ts";
 import { type KindCounts } from "./event_kinds.ts";
 import type { RunNotes } from "./run_notes.ts";
 

@@ -1,6 +1,6 @@
 /** Infers from a file's name which process wrote it, for logs whose events don't say. */
 
-import { type ProcessKey, toKey } from "../../core/history/process_keys.ts";
+import { type ProcessKey, toKey } from "../../history/process_keys.ts";
 import type { LogFile } from "./log_folder.ts";
 
 /**

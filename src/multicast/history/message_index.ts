@@ -16,10 +16,10 @@
  * first delivery of a message. (Prefix and the rounds compare whole logs.)
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
-import { DELIVER, type JournalColumns, MULTICAST } from "../../core/history/journal.ts";
-import { MessageNumbers } from "../../core/history/message_numbers.ts";
-import type { Run } from "../../core/history/run.ts";
+import type { ProcessId } from "../../base/process.ts";
+import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
+import { MessageNumbers } from "../../history/message_numbers.ts";
+import type { Run } from "../../history/run.ts";
 import { GroupViews } from "./group_views.ts";
 
 /** A message's position in a delivery log; -1 if it is absent. */

@@ -16,15 +16,15 @@
  * and `isDuplicate` if false, `end` if a fault is permanent.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { MAX_PROCESSES } from "../../core/history/json_lines.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { MAX_PROCESSES } from "../../history/json_lines.ts";
 import {
   isIntegerIn,
   isObject,
   isTime,
   type JsonObject,
   parseObject,
-} from "../../core/history/json_values.ts";
+} from "../../history/json_values.ts";
 import {
   type Flight,
   FLIGHT_FATES,
@@ -32,7 +32,7 @@ import {
   type NetworkTrace,
   TRACED_FAULTS,
   type TracedFault,
-} from "../../core/history/network_trace.ts";
+} from "../../history/network_trace.ts";
 
 const MAX_FAULTS = 10_000;
 /** The maximum total number of links in all faults. */

@@ -1,6 +1,6 @@
 /** The time bounds within which a run must make progress, given its network. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** A fault-free period, in which every datagram arrived and every process ran. */
 export interface FaultFreePeriod {

@@ -4,7 +4,7 @@
  * can't be distinguished from duplicated messages.
  */
 
-import { DELIVER, Journal, MULTICAST } from "../../core/history/journal.ts";
+import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
 
 /**
  * Splits the journals of a folder into runs.

@@ -6,9 +6,9 @@ import {
   type PathLimit,
   roundPath,
   type RunPath,
-} from "../../core/protocol/path_state.ts";
-import type { ProcessId } from "../../core/protocol/process.ts";
-import { sumBy } from "../../core/protocol/sum.ts";
+} from "../../base/path_state.ts";
+import type { ProcessId } from "../../base/process.ts";
+import { sumBy } from "../../base/sum.ts";
 
 /** One process's measurements. */
 export interface PathEnd {

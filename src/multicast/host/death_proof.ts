@@ -3,11 +3,11 @@
  * connection is no proof: a firewall, NAT or proxy can produce it.
  */
 
-import { isOwnHost } from "../../core/host/own_addresses.ts";
-import { isFromOtherBoot, processState } from "../../core/host/process_identity.ts";
-import { isIP } from "../../core/host/resolve.ts";
-import { type Address, isLoopback } from "../../core/protocol/address.ts";
-import type { LostMember } from "../wire/manager_messages.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { isFromOtherBoot, processState } from "../../os/process_identity.ts";
+import { isIP } from "../../net/resolve.ts";
+import { type Address, isLoopback } from "../../base/address.ts";
+import type { LostMember } from "../../manager/wire/manager_messages.ts";
 
 /**
  * Returns whether the process has certainly exited.

@@ -1,8 +1,8 @@
 /** Injects a plan of faults into a group of real processes, starting when the group is ready. */
 
-import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { FAILURE_TIMEOUT_MS } from "../protocol/views/member_watch.ts";
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
 
 export { FAILURE_TIMEOUT_MS };
 

@@ -4,10 +4,10 @@
  * @module
  */
 
-import { parseLog } from "../../core/history/parse_log.ts";
-import { ProcessKeys } from "../../core/history/process_keys.ts";
-import { asUtf8 } from "../../core/host/text_source.ts";
-import { unlessTransient } from "../../core/host/transient_error.ts";
+import { parseLog } from "../../history/parse_log.ts";
+import { ProcessKeys } from "../../history/process_keys.ts";
+import { asUtf8 } from "../../os/text_source.ts";
+import { unlessTransient } from "../../os/transient_error.ts";
 
 const SNIFFED_BYTES = 65_536;
 /** Hidden files, and documents, which may quote events. */

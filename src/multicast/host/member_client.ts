@@ -4,12 +4,12 @@
  * @module
  */
 
-import { type Authenticator, RejectedError } from "../../core/host/door.ts";
-import { connectTcp } from "../../core/host/tcp_client.ts";
-import type { TcpConnection } from "../../core/host/tcp_connection.ts";
-import { shortReason } from "../../core/host/tcp_errors.ts";
-import type { Address } from "../../core/protocol/address.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import { type Authenticator, RejectedError } from "../../net/authenticator.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { shortReason } from "../../net/tcp_errors.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   decodeMemberReply,
   type MemberReply,

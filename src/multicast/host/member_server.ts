@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { NamedGroup } from "../protocol/standing/standing_group.ts";
+import type { Millis } from "../../base/process.ts";
+import type { NamedGroup } from "../protocol/discovery/named_group.ts";
 import type { View } from "../protocol/views/view.ts";
 import type {
   MemberReply,

@@ -10,15 +10,15 @@
  * events (for example, because its processes were busy) replaces nothing.
  */
 
-import type { Journal } from "../../core/history/journal.ts";
-import { formatJournal } from "../../core/history/json_lines.ts";
-import { isObject, type JsonObject, parseObject } from "../../core/history/json_values.ts";
-import type { NetworkTrace } from "../../core/history/network_trace.ts";
-import { formatRunFacts, type RunFacts } from "../../core/history/run.ts";
-import { readBoundedFile, writeChunks } from "../../core/host/files.ts";
-import { pause } from "../../core/host/pause.ts";
-import type { Millis, Order } from "../../core/protocol/process.ts";
-import { TransientError, unlessTransient } from "../../core/host/transient_error.ts";
+import type { Journal } from "../../history/journal.ts";
+import { formatJournal } from "../../history/json_lines.ts";
+import { isObject, type JsonObject, parseObject } from "../../history/json_values.ts";
+import type { NetworkTrace } from "../../history/network_trace.ts";
+import { formatRunFacts, type RunFacts } from "../../history/run.ts";
+import { readBoundedFile, writeChunks } from "../../os/files.ts";
+import { pause } from "../../os/pause.ts";
+import type { Millis, Order } from "../../base/process.ts";
+import { TransientError, unlessTransient } from "../../os/transient_error.ts";
 import { haveChanged } from "../history/group_views.ts";
 import { formatNetworkTrace } from "../history/network_trace_file.ts";
 import {

@@ -5,7 +5,7 @@
  * recipient must read the frame before returning, and may keep only the payloads.
  */
 
-import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
 
 export const FrameKind = {
   /** The handshake, and round-trip measurements. */

@@ -7,9 +7,9 @@
  * data frame from a process that finished earlier counts as its hello.
  */
 
-import { Backoff } from "../../core/protocol/backoff.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { TRANSPORT_COVERAGE } from "./landmarks.ts";
+import { Backoff } from "../../base/backoff.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { TRANSPORT_COVERAGE } from "./coverage.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "./frame.ts";
 
 const FIRST_RETRY_MS = 20;

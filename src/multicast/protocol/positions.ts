@@ -12,7 +12,7 @@
  */
 
 import { POSITION_BYTES } from "./frame.ts";
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 
 export function writePositions(positions: readonly (readonly [ProcessId, number])[]): Uint8Array {
   const payload = new Uint8Array(positions.length * POSITION_BYTES);

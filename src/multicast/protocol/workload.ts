@@ -3,8 +3,8 @@
  * on its outstanding messages. Simulated processes use the same schedule.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
 
 /** A process that couldn't multicast for a while catches up on at most this much time. */
 const MAX_BACKLOG_MS: Millis = 50;

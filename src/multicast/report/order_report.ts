@@ -6,9 +6,9 @@
  * the beginning.
  */
 
-import type { NetworkTrace } from "../../core/history/network_trace.ts";
-import type { Run } from "../../core/history/run.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { NetworkTrace } from "../../history/network_trace.ts";
+import type { Run } from "../../history/run.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   countsEvents,
   excerptStart,
@@ -16,7 +16,7 @@ import {
   firstViolation,
   hasMembershipChange,
   isDemanded,
-} from "../../report/judged_properties.ts";
+} from "../../report/checked_properties.ts";
 import { DELIVER, type DeliveredRounds, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 import { packEvents, packRounds } from "../../report/packed_log.ts";

@@ -15,8 +15,8 @@
  * the end can't have caused an included one.
  */
 
-import { EVENT_KINDS } from "../../core/history/journal.ts";
-import type { Run } from "../../core/history/run.ts";
+import { EVENT_KINDS } from "../../history/journal.ts";
+import type { Run } from "../../history/run.ts";
 import { type EventColumns, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 

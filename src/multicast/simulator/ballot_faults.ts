@@ -6,13 +6,13 @@
  * - **Stale messages** are held until their receiver has moved on to a later ballot.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { chooseSome, type Fault, type Link } from "../../simulation/simulator/fault_schedule.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotMessage } from "../history/ballot_log.ts";
-import type { FaultWorld } from "./order_troubles.ts";
-import type { SimulatedNode } from "./simulated_body.ts";
+import type { FaultWorld } from "./order_fault_injector.ts";
+import type { SimulatedNode } from "./simulated_node.ts";
 
 /** The longest interruption or withholding of a message, in failure timeouts. */
 const MAX_FAULT_TIMEOUTS = 4;

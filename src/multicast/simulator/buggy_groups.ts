@@ -1,6 +1,6 @@
 /** Faulty frame handling, for the planted bugs in `order_bugs.ts`. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import {
   GROUP_PARTS,

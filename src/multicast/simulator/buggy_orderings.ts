@@ -1,11 +1,11 @@
 /** Faulty ordering components, for the planted bugs in `order_bugs.ts`. */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { SegmentKind } from "../protocol/frame.ts";
-import { HoldbackQueue } from "../protocol/holdback_queue.ts";
-import { AckMatrix } from "../protocol/knowledge.ts";
-import { LamportClock } from "../protocol/logical_clocks.ts";
+import { HoldbackQueue } from "../protocol/ordering/holdback_queue.ts";
+import { AckMatrix } from "../protocol/ack_matrix.ts";
+import { LamportClock } from "../protocol/ordering/logical_clocks.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import type { Ordering, OrderingContext } from "../protocol/ordering/ordering.ts";
 

@@ -1,14 +1,14 @@
 /** Faulty view-change components, for the planted bugs in `view_bugs.ts`. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { type Frame, type GroupOutbox, SegmentKind } from "../protocol/frame.ts";
 import { type GroupOptions, GroupProcess } from "../protocol/group_process.ts";
-import { ViewSyncGroup, type ViewSyncOutbox } from "../protocol/views/lasting_group.ts";
-import { ViewChange } from "../protocol/views/succession.ts";
+import { ViewSyncGroup, type ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
+import { ViewChange } from "../protocol/views/view_change.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
 import type { Frozen } from "../protocol/views/view_messages.ts";
-import { VIEW_PARTS, type ViewOptions } from "../protocol/views/view_parts.ts";
+import { VIEW_PARTS, type ViewOptions } from "../protocol/views/view_options.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
 type FlushArgs = Parameters<GroupProcess["flush"]>;

@@ -10,10 +10,10 @@ import {
   MAX_FLIGHTS,
   type NetworkTrace,
   type TracedFault,
-} from "../../core/history/network_trace.ts";
-import { MAX_PROCESSES } from "../../core/history/json_lines.ts";
-import { assert } from "../../core/protocol/assert.ts";
-import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
+} from "../../history/network_trace.ts";
+import { MAX_PROCESSES } from "../../history/json_lines.ts";
+import { assert } from "../../base/assert.ts";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type {
   CopyOutcome,

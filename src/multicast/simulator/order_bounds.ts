@@ -5,11 +5,11 @@
  */
 
 import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import { GROUP_LIMITS } from "../protocol/limits.ts";
-import { FIRST_HEARTBEAT_MS } from "../protocol/views/member_watch.ts";
+import { FIRST_HEARTBEAT_MS } from "../protocol/views/failure_detector.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 

@@ -3,11 +3,11 @@
  * detail matters, and that the checkers catch its absence.
  */
 
-import { SEAL_BUGS } from "../../simulation/simulator/stranger.ts";
+import { SEAL_BUGS } from "../../simulation/simulator/attacker.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { GROUP_PARTS, type GroupParts, GroupProcess } from "../protocol/group_process.ts";
-import { ViewSyncGroup } from "../protocol/views/lasting_group.ts";
-import type { ViewParts } from "../protocol/views/view_parts.ts";
+import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
+import type { ViewParts } from "../protocol/views/view_options.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import { LamportOrdering } from "../protocol/ordering/lamport.ts";
 import {

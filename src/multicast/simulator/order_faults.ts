@@ -3,8 +3,8 @@
  * planned.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import {
   chooseSome,
   cutLinks,
@@ -20,7 +20,7 @@ import {
   NO_PLANS,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
-import type { ScheduledEvent } from "./simulated_body.ts";
+import type { ScheduledEvent } from "./simulated_node.ts";
 
 /**
  * Returns the changes and plans of a run, with defaults for those that it omits. With the order

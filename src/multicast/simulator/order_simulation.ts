@@ -6,7 +6,7 @@
  * all outstanding messages must be delivered within a bound (liveness).
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { chooseSome, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
@@ -14,14 +14,14 @@ import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
-import type { ViewSyncEvent } from "../protocol/views/lasting_group.ts";
+import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 import { type Member, viewRunNumber } from "../protocol/views/view.ts";
 import { moveToStart } from "./aims.ts";
 import { BallotFaults } from "./ballot_faults.ts";
 import { CalmPeriodTracker, countRounds, transferMs } from "./order_bounds.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import { computeOrderCosts } from "./order_costs.ts";
-import { countDelivered } from "./delivery_log.ts";
+import { countDelivered } from "./application_state.ts";
 import {
   countSlots,
   earliestEndMs,
@@ -40,7 +40,7 @@ import {
   type UnfinishedProcess,
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
-import { type FaultWorld, OrderFaultInjector } from "./order_troubles.ts";
+import { type FaultWorld, OrderFaultInjector } from "./order_fault_injector.ts";
 import {
   excludeBlockedByCrash,
   findDefects,
@@ -50,10 +50,10 @@ import {
   type ScheduledEvent,
   type SimulatedNode,
   traceEvent,
-} from "./simulated_body.ts";
+} from "./simulated_node.ts";
 import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
 import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
-import { type Fate, ViewTracker } from "./view_watch.ts";
+import { type Fate, ViewTracker } from "./view_tracker.ts";
 
 /** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;

@@ -4,11 +4,11 @@
  * mask another.
  */
 
-import type { Millis, Order } from "../../core/protocol/process.ts";
-import { Random } from "../../core/protocol/random.ts";
+import type { Millis, Order } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
 import { type Capacity, HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { drawAttackerRate } from "../../simulation/simulator/stranger.ts";
+import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import { type Aim, AIMS } from "./aims.ts";
 import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";

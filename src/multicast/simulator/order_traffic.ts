@@ -3,7 +3,7 @@
  * them when its buffer is full.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   ArrivalOrder,
@@ -16,7 +16,7 @@ import { TARGETED_LOSS_RATE } from "./aims.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { CalmPeriodTracker } from "./order_bounds.ts";
 import type { OrderCounts, OrderSimulationOptions } from "./order_simulation_options.ts";
-import { type Packet, type SimulatedNode, traceEvent } from "./simulated_body.ts";
+import { type Packet, type SimulatedNode, traceEvent } from "./simulated_node.ts";
 
 /** The parts of the simulation that `OrderTraffic` uses. */
 export interface TrafficWorld {

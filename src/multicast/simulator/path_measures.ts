@@ -1,10 +1,10 @@
 /** Computes the throughput and queueing statistics of a simulated path. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { PathState } from "../../core/protocol/path_state.ts";
+import type { Millis } from "../../base/process.ts";
+import type { PathState } from "../../base/path_state.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { FaultCounts } from "../../simulation/simulator/faults.ts";
-import { type FlowMeter, goodput } from "./path_meter.ts";
+import { type FlowMeter, goodput } from "./flow_meter.ts";
 import type { PathCounts, PathMeasures, PathOptions, PathSecond } from "./path_options.ts";
 
 /** The steady state begins after this share of the time before the cut. */

@@ -3,15 +3,15 @@
  * protocol, driven as a host would drive it.
  */
 
-import type { PathState } from "../../core/protocol/path_state.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { PathState } from "../../base/path_state.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { MakeProcess, PathOptions } from "./path_options.ts";
-import type { DatagramUsage } from "./path_meter.ts";
+import type { DatagramUsage } from "./flow_meter.ts";
 import {
   largerDatagrams,
   memberAt,

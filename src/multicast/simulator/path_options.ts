@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Millis, Order } from "../../core/protocol/process.ts";
-import type { PathState } from "../../core/protocol/path_state.ts";
+import type { Millis, Order } from "../../base/process.ts";
+import type { PathState } from "../../base/path_state.ts";
 import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import {

@@ -3,8 +3,8 @@
  * with a rate and a queue, alone or competing with another flow.
  */
 
-import type { PathState } from "../../core/protocol/path_state.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { PathState } from "../../base/path_state.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { noFaultCounts } from "../../simulation/simulator/faults.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
@@ -19,7 +19,7 @@ import {
   measureSeconds,
   SAMPLE_INTERVAL_MS,
 } from "./path_measures.ts";
-import { FlowMeter } from "./path_meter.ts";
+import { FlowMeter } from "./flow_meter.ts";
 import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
 import { ReceiveBuffer } from "./receive_buffer.ts";
 import { SharedDatagrams } from "./simulated_channels.ts";

@@ -3,8 +3,8 @@
  * and long.
  */
 
-import type { Order } from "../../core/protocol/process.ts";
-import { Random } from "../../core/protocol/random.ts";
+import type { Order } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
 import {
   bandwidthDelayBytes,
   type CrossTraffic,

@@ -1,5 +1,5 @@
-import type { Order } from "../../core/protocol/process.ts";
-import type { MakeSeal } from "../../simulation/simulator/stranger.ts";
+import type { Order } from "../../base/process.ts";
+import type { MakeSeal } from "../../simulation/simulator/attacker.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** A planted bug: a variant of a real protocol with one deliberate error. */

@@ -1,6 +1,6 @@
 /** Models the kernel's receive buffer in front of a slow process. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
 /** Linux's `net.core.rmem_default`. */

@@ -3,10 +3,10 @@
  * through the real codecs, and its events go into a journal for the checkers.
  */
 
-import { Journal } from "../../core/history/journal.ts";
-import { assert } from "../../core/protocol/assert.ts";
-import type { Random } from "../../core/protocol/random.ts";
-import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
+import { Journal } from "../../history/journal.ts";
+import { assert } from "../../base/assert.ts";
+import type { Random } from "../../base/random.ts";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type BallotEvent, type BallotMessage, isBallotMessage } from "../history/ballot_log.ts";
 import { type Frame, FrameKind, type FrameOutbox } from "../protocol/frame.ts";
@@ -15,15 +15,15 @@ import {
   type ViewSyncEvent,
   ViewSyncGroup,
   type ViewSyncOutbox,
-} from "../protocol/views/lasting_group.ts";
+} from "../protocol/views/view_sync_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
-import type { ViewOptions } from "../protocol/views/view_parts.ts";
+import type { ViewOptions } from "../protocol/views/view_options.ts";
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import { isViewDatagram } from "../wire/view_messages.ts";
 import type { Aim } from "./aims.ts";
-import { restoreDeliveries, saveDeliveries } from "./delivery_log.ts";
+import { restoreDeliveries, saveDeliveries } from "./application_state.ts";
 import {
   largerDatagrams,
   type SharedDatagrams,

@@ -10,15 +10,15 @@
  */
 
 import { MAX_GROUP_SIZE, PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
-import { type Order, ORDERS, type ProcessId } from "../../core/protocol/process.ts";
+import { type Order, ORDERS, type ProcessId } from "../../base/process.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
-import type { Address } from "../../core/protocol/address.ts";
-import type { DigestSummary } from "../../core/protocol/digest_summary.ts";
-import { PATH_LIMITS, type RunPath } from "../../core/protocol/path_state.ts";
-import type { ViewRecord } from "../../core/protocol/view_record.ts";
+import type { Address } from "../../base/address.ts";
+import type { DigestSummary } from "../../base/digest_summary.ts";
+import { PATH_LIMITS, type RunPath } from "../../base/path_state.ts";
+import type { ViewRecord } from "../../base/view_record.ts";
 import { digest } from "./digest_message.ts";
-import { type Watch, watchFields } from "./lifeline_messages.ts";
-import { processName, reason, regionName } from "./manager_messages.ts";
+import { type Watch, watchFields } from "./liveness_messages.ts";
+import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
 import {
   address,
   array,
@@ -33,7 +33,7 @@ import {
   optional,
   record,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 /** The maximum number of messages per process in a run. */
 export const MAX_MESSAGES = 10_000_000;

@@ -4,11 +4,7 @@
  */
 
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
-import type {
-  DigestDelivery,
-  DigestSummary,
-  SenderSummary,
-} from "../../core/protocol/digest_summary.ts";
+import type { DigestDelivery, DigestSummary, SenderSummary } from "../../base/digest_summary.ts";
 import {
   array,
   type Check,
@@ -17,7 +13,7 @@ import {
   nullable,
   number,
   record,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const seq = integer(0, 2 ** 32 - 1);

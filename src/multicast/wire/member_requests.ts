@@ -3,7 +3,7 @@
  * its own connection.
  */
 
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 import {
   address,
   array,
@@ -15,8 +15,8 @@ import {
   optional,
   record,
   text,
-} from "../../core/wire/validation.ts";
-import type { GroupStatus, Removal } from "../protocol/standing/group_status.ts";
+} from "../../codec/validation.ts";
+import type { GroupStatus, Removal } from "../protocol/discovery/group_status.ts";
 
 /**
  * `terms` is the hash of the group's title and settings. It guards against an address that has

@@ -10,7 +10,7 @@
  * ```
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 
 export interface Notice {
   readonly run: number;

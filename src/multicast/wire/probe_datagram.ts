@@ -10,7 +10,7 @@
  * ```
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 
 /** A probe or its answer. */
 export interface Probe {

@@ -7,8 +7,8 @@
 import { MAX_GROUP_SIZE, MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
 import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
-import { type Codec, DATAGRAM_VERSION, MessageTuples, Tuple } from "../../core/wire/tuples.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { type Codec, DATAGRAM_VERSION, MessageTuples, Tuple } from "../../codec/tuples.ts";
 import {
   array,
   boolean,
@@ -17,7 +17,7 @@ import {
   inUtf8,
   invalidField,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 /** The wire codes of membership messages, distinct from other protocols'. */
 export const ViewKind = {

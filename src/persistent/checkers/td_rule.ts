@@ -4,7 +4,7 @@
  * a restore, and lists the cases that a coordinator can't detect.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type {
   MemberNumber,
   MembershipChange,

@@ -1,6 +1,6 @@
 /** The guarantees of persistent multicast, and the format of a violation. */
 
-import type { ViolationLocation } from "../../core/history/breach_place.ts";
+import type { ViolationLocation } from "../../history/violation_location.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 
 /**

@@ -4,12 +4,12 @@ import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
-import { serveRuns } from "../../simulation/cli/run_server.ts";
+import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
-import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_document.ts";
-import { checkPersistent } from "../checkers/judge_persistent.ts";
+import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
+import { checkPersistent } from "../checkers/check_persistent.ts";
 import { persistentReport } from "../report/persistent_report.ts";
-import { PERSISTENT_COVERAGE_POINTS, REPLICATION_COVERAGE_POINTS } from "../protocol/landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS, REPLICATION_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { PERSISTENT_BUGS, type PersistentBug } from "../simulator/persistent_bugs.ts";
 import {
   noPersistentFaultCounts,

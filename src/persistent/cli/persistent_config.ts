@@ -17,20 +17,20 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { checkValidUtf8, quote } from "../../core/cli/quote.ts";
-import { type Entry, FileSchema } from "../../core/cli/typed_files/file_kind.ts";
-import { readSettings, type Warn } from "../../core/cli/typed_files/typed_file.ts";
+import { checkValidUtf8, quote } from "../../cli/quote.ts";
+import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
+import { readSettings, type Warn } from "../../cli/config_files/config_file.ts";
 import {
   parseAddress,
   parseLenientAddress,
   parseLenientAddresses,
-} from "../../core/cli/values/address.ts";
-import { parseSeconds } from "../../core/cli/values/numbers.ts";
-import { parsePath } from "../../core/cli/values/path.ts";
-import { valueParser } from "../../core/cli/values/value_parser.ts";
-import type { Address } from "../../core/protocol/address.ts";
-import { inContext, readTextFile } from "../../core/host/files.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+} from "../../cli/values/address.ts";
+import { parseSeconds } from "../../cli/values/numbers.ts";
+import { parsePath } from "../../cli/values/path.ts";
+import { valueParser } from "../../cli/values/value_parser.ts";
+import type { Address } from "../../base/address.ts";
+import { inContext, readTextFile } from "../../os/files.ts";
+import type { Millis } from "../../base/process.ts";
 import { isMemberId, MAX_ID } from "../protocol/messages.ts";
 
 const MAX_FILE_BYTES = 64 * 1024;

@@ -1,6 +1,6 @@
 /** `mpcomm simulate persistent`: simulates persistent multicast. */
 
-import type { Command } from "../../core/cli/command.ts";
+import type { Command } from "../../cli/command.ts";
 import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";

@@ -1,6 +1,6 @@
 /** The history of a persistent multicast run, as recorded by an observer outside all processes. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** A member's index in the run's list of members. */
 export type MemberNumber = number;

@@ -4,7 +4,7 @@
  * message by its `stored` event.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { PersistentEvent, RestoredEvent, StoredEvent } from "./persistent_history.ts";
 
 /** The life of the store from its creation or a restore until the next restore. */

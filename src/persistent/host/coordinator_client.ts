@@ -11,7 +11,7 @@ import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
-import { type Address, formatAddress, isLoopback } from "../../core/protocol/address.ts";
+import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
 import {
   type CoordinatorReply,
   type CoordinatorRequest,
@@ -25,14 +25,14 @@ import {
   NoAnswer,
   NoLeader,
   ProtocolMismatch,
-} from "./coordinator_choice.ts";
+} from "./coordinator_selector.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
-import { externalHosts } from "../../core/host/own_addresses.ts";
-import { pause } from "../../core/host/pause.ts";
-import type { Authenticator } from "../../core/host/door.ts";
-import { connectTcp } from "../../core/host/tcp_client.ts";
-import { explainWrongServer } from "../../core/host/who_listens.ts";
-import type { TcpConnection } from "../../core/host/tcp_connection.ts";
+import { externalHosts } from "../../net/own_addresses.ts";
+import { pause } from "../../os/pause.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import { explainWrongServer } from "../../net/identify_server.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { isNoLeaderReply } from "../wire/no_leader.ts";
 
 export interface RequestOptions {

@@ -6,9 +6,9 @@
  * requests the status while it is still waiting, which doesn't extend its timeout.
  */
 
-import type { Address } from "../../core/protocol/address.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { NoAnswer, NoLeader } from "./coordinator_choice.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { NoAnswer, NoLeader } from "./coordinator_selector.ts";
 
 /**
  * A request counts as stalled after this time, or sooner with a short timeout. It is longer than a

@@ -16,18 +16,18 @@
  * may jump ahead, either because the machine slept or because it was set, which the host reports.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Address } from "../../base/address.ts";
 import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
 import { DeliveryLink } from "./delivery_link.ts";
 import { DeliveryLinks } from "./delivery_links.ts";
 import { FencingTokens } from "./fencing.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "./limits.ts";
 import { MembershipRules } from "./membership_rules.ts";
 import { isOutbound } from "./outbound_address.ts";
 import { Presence } from "./presence.ts";
-import { type PushOptions, PushScheduler } from "./pushes.ts";
+import { type PushOptions, PushScheduler } from "./push_scheduler.ts";
 import { Recovery } from "./recovery.ts";
 import { type Member, Roster } from "./roster.ts";
 import type { LogPosition, StoreHistory } from "./store_history.ts";

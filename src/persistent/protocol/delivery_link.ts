@@ -3,7 +3,7 @@
  * messages.
  */
 
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { Message } from "./messages.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { RecentMessages } from "./recent_messages.ts";

@@ -3,14 +3,14 @@
  * it closes.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { CoordinatorOutbox } from "./message_log.ts";
 import type { LinkCloseReason, MemberId } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
-import type { PushScheduler } from "./pushes.ts";
+import type { PushScheduler } from "./push_scheduler.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { LogPosition } from "./store_history.ts";

@@ -12,7 +12,7 @@
  * and a restart or a new leader fences off all earlier requests.
  */
 
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { MAX_MEMBERS, type MemberId, type Reply, type Request } from "./messages.ts";
 
 /** Asks for a new token. */

@@ -3,7 +3,7 @@
  * smaller values, because a run is too short to reach an hour or a thousand messages.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { MAX_TEXT_BYTES } from "./messages.ts";
 
 export interface CoordinatorLimits {

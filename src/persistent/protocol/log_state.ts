@@ -3,7 +3,7 @@
  * gaps that are reported to the user.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { MemberId } from "./messages.ts";
 import {
   type Deletion,

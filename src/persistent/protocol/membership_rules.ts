@@ -1,7 +1,7 @@
 /** Validates membership requests and applies them to the roster. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Address } from "../../base/address.ts";
 import {
   MAX_MEMBERS,
   type MemberStatus,
@@ -12,7 +12,7 @@ import {
 import type { MessageLog } from "./message_log.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { cursorAfterReturn } from "./td_rule.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { describeLocation } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";

@@ -3,7 +3,7 @@
  * in a crash, and can be made to fail.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { MemberId, Message } from "./messages.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "./store_history.ts";

@@ -1,6 +1,6 @@
 /** The interfaces that the coordinator requires from its host: a store and a network. */
 
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 import type { LinkCloseReason, MemberId, Message, Reply } from "./messages.ts";
 import type { HistoryLog, Timeline } from "./store_history.ts";
 

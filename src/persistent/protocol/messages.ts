@@ -3,7 +3,7 @@
  * multicast messages.
  */
 
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 import type { History, LogPosition } from "./store_history.ts";
 
 // The wire layer validates histories against these limits.

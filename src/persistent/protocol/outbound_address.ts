@@ -8,7 +8,7 @@
  * same private address.
  */
 
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 
 const DOMAIN = ".outbound.invalid";
 

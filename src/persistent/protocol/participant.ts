@@ -14,10 +14,10 @@
  * - Log and clock: `logged`, `acknowledgement`.
  */
 
-import { assert } from "../../core/protocol/assert.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { type Address, isUnspecified } from "../../core/protocol/address.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { assert } from "../../base/assert.ts";
+import type { Millis } from "../../base/process.ts";
+import { type Address, isUnspecified } from "../../base/address.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import {
   applyMarker,
   continueLog,

@@ -9,7 +9,7 @@
  * - the coordinator keeps its answer to a member's latest queued request.
  */
 
-import { assert } from "../../core/protocol/assert.ts";
+import { assert } from "../../base/assert.ts";
 
 /**
  * The maximum number of queued messages. They are sent one at a time, and later commands wait for

@@ -1,9 +1,9 @@
 /** A heartbeat failure detector for the members, which tolerates pauses and clock jumps. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { SteadyClock } from "./td_rule.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { MISSED_HEARTBEATS } from "./limits.ts";
 
 /**

@@ -3,7 +3,7 @@
  * without reading the store.
  */
 
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { CoordinatorLimits } from "./limits.ts";
 import type { Message } from "./messages.ts";
 

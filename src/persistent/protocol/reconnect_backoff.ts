@@ -1,8 +1,8 @@
 /** The backoff that coordinators and participants use between connection or takeover attempts. */
 
-import { Backoff } from "../../core/protocol/backoff.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { Backoff } from "../../base/backoff.ts";
+import type { Millis } from "../../base/process.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 
 const INITIAL_DELAY_MS = 50;
 

@@ -3,8 +3,8 @@
  * participant's log, and reconciles the memberships that a restore has undone.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis } from "../../base/process.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
 import {

@@ -3,7 +3,7 @@
  * and undone if it fails.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { ReconnectBackoff } from "./reconnect_backoff.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
 import type { MemberId } from "./messages.ts";

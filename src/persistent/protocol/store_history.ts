@@ -8,7 +8,7 @@
  * epochs or PostgreSQL's timelines.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** The maximum length of an epoch ID, which is printable ASCII without spaces. */
 export const MAX_EPOCH_ID = 24;

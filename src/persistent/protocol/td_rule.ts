@@ -8,7 +8,7 @@
  * inclusive.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { Member } from "./roster.ts";
 

@@ -9,7 +9,7 @@ import type {
   StoredEvent,
 } from "../history/persistent_history.ts";
 import { Timelines } from "../history/timelines.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   type FoundViolation,
   roundToMicros,

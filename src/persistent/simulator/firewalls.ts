@@ -3,7 +3,7 @@
  * that they affect, whereas a cut only delays them.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
 /** Identifies a participant's machine. The other end of every connection is a coordinator. */

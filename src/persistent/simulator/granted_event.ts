@@ -1,6 +1,6 @@
 /** Builds the history events for requests that the coordinator grants. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type {
   MembershipChange,
   PersistentEvent,

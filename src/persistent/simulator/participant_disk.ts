@@ -3,8 +3,8 @@
  * they are written, and a crash may truncate the log at any line that isn't durable yet.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import type { Message } from "../protocol/messages.ts";
 import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";

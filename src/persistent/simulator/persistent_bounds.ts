@@ -5,7 +5,7 @@
  * longer violates them whatever its own constants are.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
 import { NOTICE_MAX_MS } from "./simulated_connection.ts";
 

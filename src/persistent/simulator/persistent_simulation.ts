@@ -7,25 +7,25 @@
  */
 
 import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
-import type { Address } from "../../core/protocol/address.ts";
-import { BrokenInvariant } from "../../core/protocol/assert.ts";
+import type { Address } from "../../base/address.ts";
+import { BrokenInvariant } from "../../base/assert.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import { MISSED_HEARTBEATS } from "../protocol/limits.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   noPersistentFaultCounts,
   type PersistentFaultCounts,
   type PersistentSimulationOptions,
   REAL_PROTOCOLS,
 } from "./persistent_simulation_options.ts";
-import { WaitTracker } from "./member_watch.ts";
+import { WaitTracker } from "./wait_tracker.ts";
 import { DEFAULT_GIVE_UP_MS, DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import { SimulatedTcpNetwork } from "./simulated_connection.ts";
-import type { CoordinatorGroup } from "./coordination.ts";
+import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode, Site } from "./firewalls.ts";
-import { SingleCoordinator } from "./lone_coordination.ts";
-import { ReplicatedCoordinators } from "./replication/replicated_coordination.ts";
+import { SingleCoordinator } from "./single_coordinator.ts";
+import { ReplicatedCoordinators } from "./replication/replicated_coordinators.ts";
 import type { ParticipantMachine, PersistentWorld } from "./persistent_world.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";

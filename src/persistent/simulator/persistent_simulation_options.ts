@@ -1,6 +1,6 @@
 /** The options and fault counts of a simulated run of persistent multicast. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   DELIVERY_KNOBS,
   FAULT_PERIOD_KNOB,

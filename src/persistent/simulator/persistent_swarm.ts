@@ -3,7 +3,7 @@
  * kind of fault is off in some runs, because one fault can mask another.
  */
 
-import { Random } from "../../core/protocol/random.ts";
+import { Random } from "../../base/random.ts";
 import type { CoordinatorLimits } from "../protocol/limits.ts";
 import {
   PERSISTENT_LIVENESS_MS,

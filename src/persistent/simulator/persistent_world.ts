@@ -1,15 +1,15 @@
 /** The simulation as its machines, disks and servers see it. */
 
-import type { Address } from "../../core/protocol/address.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber, PersistentEvent } from "../history/persistent_history.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { CoordinatorGroup } from "./coordination.ts";
+import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode } from "./firewalls.ts";
-import type { WaitTracker } from "./member_watch.ts";
+import type { WaitTracker } from "./wait_tracker.ts";
 import type {
   PersistentFaultCounts,
   PersistentSimulationOptions,

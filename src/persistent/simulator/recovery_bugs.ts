@@ -1,6 +1,6 @@
 /** Planted bugs in the handling of late requests, restores and deleted messages. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { DeliveryLink } from "../protocol/delivery_link.ts";
 import { FencingTokens } from "../protocol/fencing.ts";
 import type { LogState, LogUpdate } from "../protocol/log_state.ts";

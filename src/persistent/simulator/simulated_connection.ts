@@ -8,8 +8,8 @@
 import type { LinkCloseReason, Message, Reply, Request } from "../protocol/messages.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./firewalls.ts";
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";

@@ -6,10 +6,10 @@
 import type { PersistentEvent } from "../history/persistent_history.ts";
 import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
 import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import { grantedEvent, reconciledEvent } from "./granted_event.ts";

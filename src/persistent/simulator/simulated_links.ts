@@ -1,6 +1,6 @@
 /** The host side of a coordinator's delivery connections. */
 
-import type { Address } from "../../core/protocol/address.ts";
+import type { Address } from "../../base/address.ts";
 import type { LinkCloseReason, MemberId, Message } from "../protocol/messages.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { Refusal } from "./firewalls.ts";

@@ -8,7 +8,7 @@ import { MemoryMessageLog } from "../protocol/memory_message_log.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type Deletion, recordDeletion, type StoreHistory } from "../protocol/store_history.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** The hooks that the store calls around a commit. */
 export interface StoreHost {

@@ -3,8 +3,8 @@
  * restores one or deletes messages while the coordinator is down.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { PersistentEvent } from "../history/persistent_history.ts";
 import { recordRestore } from "../protocol/store_history.ts";
 import type { PersistentWorld } from "./persistent_world.ts";

@@ -6,9 +6,9 @@
  */
 
 import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
-import { MAX_FRAME_BYTES } from "../../core/wire/framing.ts";
-import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
-import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
+import { MAX_FRAME_BYTES } from "../../codec/framing.ts";
+import { MsgpackReader } from "../../codec/msgpack_reader.ts";
+import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import { MESSAGE_HEADER_BYTES, writeColumns } from "./message_columns.ts";
 
 /**

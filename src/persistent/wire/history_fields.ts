@@ -10,7 +10,7 @@ import {
   record,
   type Shape,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 import {
   MAX_CHANGED,
   MAX_DELETIONS,

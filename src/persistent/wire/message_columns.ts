@@ -1,7 +1,7 @@
 /** Encodes messages as one flat array of time, sender and payload, on the wire and in stores. */
 
-import type { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
-import { bytes, type Check, integer } from "../../core/wire/validation.ts";
+import type { MsgpackWriter } from "../../codec/msgpack_writer.ts";
+import { bytes, type Check, integer } from "../../codec/validation.ts";
 import {
   isMemberId,
   MAX_ID,

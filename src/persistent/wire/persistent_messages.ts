@@ -17,8 +17,8 @@
  * ```
  */
 
-import { type ProcessIdentity, processIdentity } from "../../core/wire/process_identity.ts";
-import { type Refusals, refusals } from "../../core/wire/refusals.ts";
+import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
+import { type Refusals, refusals } from "../../codec/refusals.ts";
 import {
   ACKNOWLEDGEMENTS,
   type LinkCloseReason,
@@ -47,7 +47,7 @@ import {
   optional,
   record,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { history, logPosition } from "./history_fields.ts";
 import { fromColumns, memberId } from "./message_columns.ts";

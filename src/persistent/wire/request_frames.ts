@@ -6,9 +6,9 @@
  * all errors.
  */
 
-import { encodeFrame, HEADER_BYTES } from "../../core/wire/framing.ts";
-import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
-import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
+import { encodeFrame, HEADER_BYTES } from "../../codec/framing.ts";
+import { MsgpackReader } from "../../codec/msgpack_reader.ts";
+import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import {
   isMemberId,
   MAX_REQUEST,

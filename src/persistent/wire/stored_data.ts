@@ -6,8 +6,8 @@
  * Messages and answers are stored as columns in one flat array, which avoids a map per item.
  */
 
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
-import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
 import {
   address,
   array,
@@ -23,7 +23,7 @@ import {
   record,
   type Shape,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts";
 import type {

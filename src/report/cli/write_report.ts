@@ -1,12 +1,12 @@
 /** Writes report files, after checking that they won't overwrite anything else. */
 
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { isRelayed, sendReportToLab } from "../../core/cli/lab_relay.ts";
-import { undoOnFailure } from "../../core/cli/rollback.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { fileReason, overwrite } from "../../core/host/files.ts";
-import { checkWritable, makeFolders } from "../../core/host/new_paths.ts";
-import { HTML_PREFIX } from "../html_beginning.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { isRelayed, sendReportToLab } from "../../cli/lab_relay.ts";
+import { undoOnFailure } from "../../cli/rollback.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { fileReason, overwrite } from "../../os/files.ts";
+import { checkWritable, makeFolders } from "../../os/new_paths.ts";
+import { HTML_PREFIX } from "../html_prefix.ts";
 import type { ReportData } from "../report_data.ts";
 
 /** Identifies a type of output file, so that files of other types are never overwritten. */

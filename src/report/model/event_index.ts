@@ -6,7 +6,7 @@
  * its cause is treated as having no cause.
  */
 
-import { MessageNumbers } from "../../core/history/message_numbers.ts";
+import { MessageNumbers } from "../../history/message_numbers.ts";
 import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "../event_columns.ts";
 
 /** No event. */

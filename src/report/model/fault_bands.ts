@@ -2,8 +2,8 @@
  * Prepares faults for drawing as bands: gives them labels, and rows in which they don't overlap.
  */
 
-import type { NetworkTrace, TracedFault } from "../../core/history/network_trace.ts";
-import { formatMillis } from "./event_words.ts";
+import type { NetworkTrace, TracedFault } from "../../history/network_trace.ts";
+import { formatMillis } from "./event_text.ts";
 
 /** A fault as a band over the lanes. */
 export interface FaultBand {

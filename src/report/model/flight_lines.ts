@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Flight, NetworkTrace } from "../../core/history/network_trace.ts";
+import type { Flight, NetworkTrace } from "../../history/network_trace.ts";
 import { DELIVER, RECEIVE } from "../event_columns.ts";
 import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";

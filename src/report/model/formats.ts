@@ -1,8 +1,8 @@
 /** Formats numbers, percentages, times and process names for the page. */
 
-import { formatInteger, plural } from "../../core/protocol/plural.ts";
+import { formatInteger, plural } from "../../base/plural.ts";
 import type { ReportedProcess } from "../report_data.ts";
-import { formatMillis } from "./event_words.ts";
+import { formatMillis } from "./event_text.ts";
 
 export { plural as counted };
 

@@ -1,11 +1,11 @@
 /** The data from which a diagram is drawn, independent of the viewport. */
 
 import type { EventColumns } from "../event_columns.ts";
-import { hasMembershipChange, isDemanded } from "../judged_properties.ts";
+import { hasMembershipChange, isDemanded } from "../checked_properties.ts";
 import type { OrderReport } from "../report_data.ts";
 import { type Axis, type AxisKind, clocksAgree, orderAxis, timeAxis } from "./axis.ts";
 import { EventIndex, NONE } from "./event_index.ts";
-import type { EventContext, RunExtent } from "./event_words.ts";
+import type { EventContext, RunExtent } from "./event_text.ts";
 import { type FaultBand, faultBands } from "./fault_bands.ts";
 import { type FlightLine, flightLines } from "./flight_lines.ts";
 import { processLabels, senderNames } from "./formats.ts";

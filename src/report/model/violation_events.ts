@@ -5,7 +5,7 @@
  */
 
 import { DELIVER } from "../event_columns.ts";
-import { countsEvents, isDemanded } from "../judged_properties.ts";
+import { countsEvents, isDemanded } from "../checked_properties.ts";
 import type { ReportedSighting, ReportedVerdict } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 

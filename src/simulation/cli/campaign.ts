@@ -3,9 +3,9 @@
  * supplies a {@linkcode CampaignPlan}; the rest is shared.
  */
 
-import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import {
   type CampaignOptions,
@@ -16,11 +16,11 @@ import {
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
-import { baselineCosts, readCosts } from "./earlier_costs.ts";
+import { baselineCosts, readCosts } from "./reference_costs.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { keepRun } from "./keep_run.ts";
-import { Yielder } from "./turns.ts";
-import { WorkerPool } from "./run_threads.ts";
+import { Yielder } from "./yielder.ts";
+import { WorkerPool } from "./worker_pool.ts";
 import { SAVED_RUN } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
 

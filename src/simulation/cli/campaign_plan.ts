@@ -1,6 +1,6 @@
 /** The interface between a simulator and the campaign runner. */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
 import type { FaultCountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
 import type { OptionValues } from "./knobs.ts";

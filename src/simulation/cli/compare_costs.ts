@@ -3,8 +3,8 @@
  * regression such as slower repairs.
  */
 
-import { sumBy } from "../../core/protocol/sum.ts";
-import { hypergeometricTail } from "./chance.ts";
+import { sumBy } from "../../base/sum.ts";
+import { hypergeometricTail } from "./hypergeometric.ts";
 import type { CampaignCosts, CostStats, CostTally } from "./cost_tally.ts";
 
 /** The probability that two campaigns of an unchanged protocol are reported as different. */

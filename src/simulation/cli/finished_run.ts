@@ -1,11 +1,11 @@
 /** Simulates and checks a single run. */
 
-import type { CoveragePoint } from "../../core/protocol/landmark.ts";
+import type { CoveragePoint } from "../../base/coverage.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { Costs } from "../simulator/costs.ts";
 import type { Seeded } from "../simulator/streams.ts";
-import type { TracedSimulation } from "./run_marks.ts";
-import { runInSlices, type Yielder } from "./turns.ts";
+import type { TracedSimulation } from "./checkpoints.ts";
+import { runInSlices, type Yielder } from "./yielder.ts";
 
 /** The verdict on a run, with at most one violation of each property. */
 export interface SimulationVerdict {

@@ -3,7 +3,7 @@
  * else the last.
  */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { CampaignState, KeptRun } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 

@@ -7,21 +7,21 @@
 
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { maybe, renamed } from "../../core/cli/options.ts";
-import { quote } from "../../core/cli/quote.ts";
-import { bitRate } from "../../core/cli/values/bit_rate.ts";
-import { plannedCuts, plannedIntervals, plannedMoments } from "../../core/cli/values/fault_plan.ts";
-import { powerOfTwo, wholeNumber } from "../../core/cli/values/numbers.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { maybe, renamed } from "../../cli/options.ts";
+import { quote } from "../../cli/quote.ts";
+import { bitRate } from "../../cli/values/bit_rate.ts";
+import { plannedCuts, plannedIntervals, plannedMoments } from "../../cli/values/fault_plan.ts";
+import { powerOfTwo, wholeNumber } from "../../cli/values/numbers.ts";
 import {
   byteSize,
   duration,
   durationOrOff,
   interval,
   percentage,
-} from "../../core/cli/values/quantities.ts";
-import { valueParser } from "../../core/cli/values/value_parser.ts";
-import { keywordList, word } from "../../core/cli/values/words.ts";
+} from "../../cli/values/quantities.ts";
+import { valueParser } from "../../cli/values/value_parser.ts";
+import { keywordList, word } from "../../cli/values/keywords.ts";
 import {
   HOUR_MS,
   type Kind,

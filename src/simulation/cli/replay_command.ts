@@ -3,12 +3,12 @@
  * so the command includes the version that produced it.
  */
 
-import { maybe } from "../../core/cli/options.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { quote } from "../../core/cli/quote.ts";
-import { valueParser } from "../../core/cli/values/value_parser.ts";
-import { SEED_VERSION } from "../../core/cli/version.ts";
-import { commandLine } from "../../core/host/shell_quote.ts";
+import { maybe } from "../../cli/options.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { quote } from "../../cli/quote.ts";
+import { valueParser } from "../../cli/values/value_parser.ts";
+import { SEED_VERSION } from "../../cli/version.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import type { CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 

@@ -1,20 +1,20 @@
 /** Replays a saved run, checks it again, and reports whether it still matches the recording. */
 
-import type { Command } from "../../core/cli/command.ts";
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import type { OutputOptions } from "../../core/cli/options.ts";
-import { parseOptions } from "../../core/cli/parse_options.ts";
-import { nameList } from "../../core/cli/quote.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { BUILD } from "../../core/cli/version.ts";
+import type { Command } from "../../cli/command.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { parseOptions } from "../../cli/parse_options.ts";
+import { nameList } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { BUILD } from "../../cli/version.ts";
 import { readRun, type SavedRun, type SavedTopology } from "../host/trace_file.ts";
 import { TraceDraws } from "../simulator/trace_draws.ts";
 import { withOverrides } from "../simulator/with_overrides.ts";
 import { type Campaign, runCampaign } from "./campaign.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { Yielder } from "./turns.ts";
-import { lastMatchingTime } from "./run_marks.ts";
+import { Yielder } from "./yielder.ts";
+import { lastMatchingTime } from "./checkpoints.ts";
 
 /** Options that don't affect the run itself. */
 const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([

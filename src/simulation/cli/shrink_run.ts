@@ -3,13 +3,13 @@
  * prints it.
  */
 
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import type { KeptRun } from "./campaign_plan.ts";
-import { Yielder } from "./turns.ts";
+import { Yielder } from "./yielder.ts";
 import { replayCommand } from "./replay_command.ts";
 import { type FailureTest, shrink } from "./shrink.ts";
-import { isAllowed, minimalOptions, shrinkRules, sizeCounts } from "./spelling.ts";
+import { isAllowed, minimalOptions, shrinkRules, sizeCounts } from "./run_command_line.ts";
 
 /** The largest number of candidates to try. */
 const RUNS_MAX = 2000;

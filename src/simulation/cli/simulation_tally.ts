@@ -1,6 +1,6 @@
 /** The totals of a campaign, and its gaps in coverage. */
 
-import { sum } from "../../core/protocol/sum.ts";
+import { sum } from "../../base/sum.ts";
 import { addFaultCounts } from "../simulator/faults.ts";
 import { TraceHash } from "../simulator/trace_hash.ts";
 import { CostTally } from "./cost_tally.ts";

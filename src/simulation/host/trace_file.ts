@@ -5,10 +5,10 @@
  * even if its defaults or the meaning of its seeds have changed.
  */
 
-import { replaceDurably } from "../../core/host/durable_file.ts";
-import { fileReason, overwrite, readTextFile } from "../../core/host/files.ts";
-import type { DirectedLink } from "../../core/host/links/topology.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import { replaceDurably } from "../../os/durable_file.ts";
+import { fileReason, overwrite, readTextFile } from "../../os/files.ts";
+import type { DirectedLink } from "../../net/emulation/topology.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   array,
   type Check,
@@ -18,7 +18,7 @@ import {
   number,
   record,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 const FORMAT = 1;
 

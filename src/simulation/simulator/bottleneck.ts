@@ -1,6 +1,6 @@
 /** Links with limited capacity: a rate, a drop-tail queue, and an MTU. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** The IPv6 and UDP headers of a datagram. */

@@ -2,8 +2,8 @@
  * Draws the schedule of pauses, crashes, clogs and partitions from the seed, before the run starts.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { Micros } from "./virtual_time.ts";
 import type { Faults, PartitionMode } from "./faults.ts";
 

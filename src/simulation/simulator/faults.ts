@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   bytes,
   count,

@@ -19,8 +19,8 @@
  * @module
  */
 
-import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
 
 export const HOUR_MS = 3_600_000;
 export const MIB_BYTES = 1024 * 1024;

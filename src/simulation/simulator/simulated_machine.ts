@@ -3,9 +3,9 @@
  * the process as a real host would: with input as it arrives, and at its deadlines.
  */
 
-import { BrokenInvariant } from "../../core/protocol/assert.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import { BrokenInvariant } from "../../base/assert.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { FaultSpans } from "./fault_spans.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 

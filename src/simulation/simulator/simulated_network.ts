@@ -1,11 +1,11 @@
 /** A simulated datagram network: decides whether and when each datagram arrives. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { Bottlenecks, type Capacity } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import { type FaultCounts, type Faults, REORDER_MS } from "./faults.ts";
-import { Attacker, type AttackerOptions } from "./stranger.ts";
+import { Attacker, type AttackerOptions } from "./attacker.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** A link of a topology. The run's faults apply on top of the link's own behaviour. */

@@ -1,6 +1,6 @@
 /** The event loop that all simulators share. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
 /** A discrete-event simulation that can be interrupted between two events. */

@@ -3,7 +3,7 @@
  * affect the others.
  */
 
-import { Random } from "../../core/protocol/random.ts";
+import { Random } from "../../base/random.ts";
 
 /** A source of random streams that replaces the seed. */
 export interface Draws {

@@ -4,7 +4,7 @@
  * start that ends when the round trip grows, as in Linux. It doesn't pace.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { CubicWindow } from "./cubic_window.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 

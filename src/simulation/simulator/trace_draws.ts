@@ -6,8 +6,8 @@
  * The generator is xoshiro128** 1.1, as in `xoshiro128.ts`.
  */
 
-import { Random, seededGenerator } from "../../core/protocol/random.ts";
-import { Xoshiro128 } from "../../core/protocol/xoshiro128.ts";
+import { Random, seededGenerator } from "../../base/random.ts";
+import { Xoshiro128 } from "../../base/xoshiro128.ts";
 import type { Draws } from "./streams.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** Virtual time: instead of waiting for the next action, the clock jumps to its time. */
 
-import { DueQueue } from "../../core/protocol/due_queue.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import { DueQueue } from "../../base/due_queue.ts";
+import type { Millis } from "../../base/process.ts";
 import { TraceHash } from "./trace_hash.ts";
 
 /** Integer microseconds of virtual time. */

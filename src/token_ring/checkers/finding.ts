@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { ViolationLocation } from "../../core/history/breach_place.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { ViolationLocation } from "../../history/violation_location.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 
 /** Evidence that a property was violated. */
 export interface Finding {

@@ -1,13 +1,13 @@
 /** Loads the machines file of a token ring, and resolves the options that refer to it. */
 
-import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
-import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
-import { nameList } from "../../core/cli/quote.ts";
+import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { nameList } from "../../cli/quote.ts";
 import { VoteFileError } from "../host/ring_node.ts";
-import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { isIP, resolveAll } from "../../core/host/resolve.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { isIP, resolveAll } from "../../net/resolve.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { MAX_RING_NODES, type RingMachine, toLines } from "../host/ring_machines.ts";
 
 /**

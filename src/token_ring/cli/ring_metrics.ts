@@ -4,8 +4,8 @@
  * @module
  */
 
-import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
-import { counter, gauge, type Metrics } from "../../core/host/metrics.ts";
+import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
+import { counter, gauge, type Metrics } from "../../os/metrics.ts";
 import type { RingStats } from "../host/ring_node.ts";
 
 export const RING_METRICS: Metrics<RingStats> = {

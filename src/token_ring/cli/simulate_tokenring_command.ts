@@ -1,6 +1,6 @@
 /** `mpcomm simulate tokenring`: simulates the token ring and its lock. */
 
-import type { Command } from "../../core/cli/command.ts";
+import type { Command } from "../../cli/command.ts";
 import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 
-import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { quote } from "../../core/cli/quote.ts";
-import { findStrayArgument } from "../../core/cli/user_command.ts";
-import { refuseOnWindows } from "../../core/cli/windows.ts";
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { quote } from "../../cli/quote.ts";
+import { findStrayArgument } from "../../cli/user_command.ts";
+import { refuseOnWindows } from "../../cli/windows.ts";
 import { parser, type TokenringOptions } from "./tokenring_options.ts";
 
 export const command: Command<TokenringOptions> = {
@@ -97,7 +97,7 @@ export const command: Command<TokenringOptions> = {
       return await (await import("./run_tokenring_lock.ts")).runTokenringLock(options, terminal);
     }
     if (action === "start" || action === "lock" || action === "unlock") {
-      return await (await import("./run_tokenring_told.ts")).runTokenringAction(
+      return await (await import("./run_tokenring_action.ts")).runTokenringAction(
         options,
         action,
         terminal,

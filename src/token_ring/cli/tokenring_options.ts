@@ -18,14 +18,14 @@ import {
   outputOptions,
   required,
   toggle,
-} from "../../core/cli/options.ts";
-import { secretOptions } from "../../core/cli/secret_option.ts";
-import { serviceOptions } from "../../core/cli/service.ts";
-import { duration } from "../../core/cli/values/quantities.ts";
-import { anyText } from "../../core/cli/values/value_parser.ts";
-import { listenAddress } from "../../core/cli/values/address.ts";
-import { name, names, word } from "../../core/cli/values/words.ts";
-import { file } from "../../core/cli/values/path.ts";
+} from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { duration } from "../../cli/values/quantities.ts";
+import { anyText } from "../../cli/values/value_parser.ts";
+import { listenAddress } from "../../cli/values/address.ts";
+import { name, names, word } from "../../cli/values/keywords.ts";
+import { file } from "../../cli/values/path.ts";
 
 export const parser = merge(
   object("Arguments", {

@@ -10,7 +10,7 @@ import type {
   LockListener,
 } from "../host/ring_lock.ts";
 import type { RingEvent, RingNode } from "../host/ring_node.ts";
-import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
+import { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import type { TokenringOutput } from "./tokenring_output.ts";
 import {
   afterEvent,

@@ -3,7 +3,7 @@
  * the wait.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { LockAsked, LockGranted, RingEvent } from "./ring_history.ts";
 
 /** Running totals. */

@@ -1,6 +1,6 @@
 /** The history of a token ring, as recorded by a global observer with a single clock. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 
 interface RequestEvent {
   readonly at: Millis;

@@ -1,7 +1,7 @@
 /** A timeout that doesn't count the time while the process is suspended. */
 
 import { setImmediate } from "node:timers";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 
 /** The timer reads the clock at least this often, and at least `MIN_POLLS` times in all. */
 const MAX_POLL_MS: Millis = 1000;

@@ -1,7 +1,7 @@
 /** The client of a token ring node that runs in another process on this machine. */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { formatAddress } from "../../core/protocol/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { formatAddress } from "../../base/address.ts";
 import {
   decodeRingReply,
   type RequestTarget,
@@ -14,9 +14,9 @@ import { AwakeTimer } from "./awake_timer.ts";
 import { MAX_CONTROL_FRAME_BYTES } from "./ring_control.ts";
 import type { RingNodeAddress } from "./ring_machines.ts";
 import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
-import { connectTcp } from "../../core/host/tcp_client.ts";
-import type { TcpConnection } from "../../core/host/tcp_connection.ts";
-import { explainWrongServer } from "../../core/host/who_listens.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { explainWrongServer } from "../../net/identify_server.ts";
 
 /** The kind of server, for error messages. */
 const SERVER_KIND = "node of a token ring";

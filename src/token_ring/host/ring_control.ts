@@ -8,11 +8,11 @@
  * been killed, and its command may run until then.
  */
 
-import type { Authenticator } from "../../core/host/door.ts";
-import { isIP } from "../../core/host/resolve.ts";
-import type { TcpConnection } from "../../core/host/tcp_connection.ts";
-import { TcpServer } from "../../core/host/tcp_server.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { isIP } from "../../net/resolve.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
+import type { Millis } from "../../base/process.ts";
 import {
   decodeRingRequest,
   type RequestTarget,

@@ -1,8 +1,8 @@
 /** Describes the differences between two ring configurations. */
 
-import { formatAddress } from "../../core/protocol/address.ts";
-import { formatDuration } from "../../core/host/parse_quantity.ts";
-import type { RingConfig } from "../wire/ring_lists.ts";
+import { formatAddress } from "../../base/address.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import type { RingConfig } from "../wire/list_datagrams.ts";
 import { canonicalize } from "./ring_machines.ts";
 
 /** The maximum number of differences listed. */

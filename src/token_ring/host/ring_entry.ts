@@ -3,10 +3,10 @@
  * this machine, or runs a temporary node itself.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
-import { RejectedError } from "../../core/host/door.ts";
-import { pause } from "../../core/host/pause.ts";
-import { identifyServer } from "../../core/host/who_listens.ts";
+import type { Millis } from "../../base/process.ts";
+import { RejectedError } from "../../net/authenticator.ts";
+import { pause } from "../../os/pause.ts";
+import { identifyServer } from "../../net/identify_server.ts";
 import { RingClient } from "./ring_client.ts";
 import type { Lockable, LockHandle } from "./ring_lock.ts";
 import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";

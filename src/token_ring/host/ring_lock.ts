@@ -3,7 +3,7 @@
  * in another local process.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { RingCommand } from "../wire/ring_control_messages.ts";
 
 export { RING_COMMANDS, type RingCommand } from "../wire/ring_control_messages.ts";

@@ -3,20 +3,15 @@
  * addresses.
  */
 
-import { fnv1a } from "../../core/protocol/fnv.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import { fnv1a } from "../../base/fnv.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
-import {
-  type Address,
-  formatAddress,
-  isUnspecified,
-  unmapHost,
-} from "../../core/protocol/address.ts";
-import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
-import type { Authenticator } from "../../core/host/door.ts";
-import { AddressBook } from "../../core/host/address_book.ts";
-import { isIP } from "../../core/host/resolve.ts";
-import type { RingMachine } from "../wire/ring_lists.ts";
+import { type Address, formatAddress, isUnspecified, unmapHost } from "../../base/address.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { AddressBook } from "../../net/address_book.ts";
+import { isIP } from "../../net/resolve.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 
 export type { RingMachine };
 

@@ -7,7 +7,7 @@
  */
 
 import { basename, dirname, join } from "node:path";
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import { MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import { lineName } from "./ring_machines.ts";
 import {
@@ -25,12 +25,12 @@ import {
   isSameRing,
   listsAfterSwitch,
   recoverList,
-} from "./ring_lineage.ts";
-import { replaceDurably } from "../../core/host/durable_file.ts";
-import { fileReason, readBoundedFile } from "../../core/host/files.ts";
-import { inFolder } from "../../core/host/new_paths.ts";
-import { pause } from "../../core/host/pause.ts";
-import { unlessTransient } from "../../core/host/transient_error.ts";
+} from "./state_inheritance.ts";
+import { replaceDurably } from "../../os/durable_file.ts";
+import { fileReason, readBoundedFile } from "../../os/files.ts";
+import { inFolder } from "../../os/new_paths.ts";
+import { pause } from "../../os/pause.ts";
+import { unlessTransient } from "../../os/transient_error.ts";
 
 const MAX_FILE_BYTES = 1024 * 1024;
 

@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS } from "../protocol/messages.ts";
-import type { RingMachine } from "../wire/ring_lists.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
 import type { VoteFileLock } from "./vote_file_lock.ts";
 import {
   array,
@@ -19,7 +19,7 @@ import {
   optional,
   record,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 /** The file's first field. */
 export const FORMAT = "mpcomm token ring 1";

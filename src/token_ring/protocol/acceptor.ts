@@ -9,8 +9,8 @@
  * fencing numbers must also increase across restarts.
  */
 
-import { assert } from "../../core/protocol/assert.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import { assert } from "../../base/assert.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Vote } from "./messages.ts";
 import { RING_RULES, type RingRules } from "./ring_options.ts";
 

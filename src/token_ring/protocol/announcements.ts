@@ -3,8 +3,8 @@
  * token, and `hello` while it is in no view.
  */
 
-import { Backoff } from "../../core/protocol/backoff.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import { Backoff } from "../../base/backoff.ts";
+import type { Millis } from "../../base/process.ts";
 import type { RingTimes } from "./ring_options.ts";
 
 export class Announcements {

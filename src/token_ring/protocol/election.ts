@@ -8,10 +8,10 @@
  * real votes.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import type { Acceptor } from "./acceptor.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import {
   MAX_EPOCH,
   PRE_VOTE_EPOCH,

@@ -3,7 +3,7 @@
  * list, and their answer may have been lost.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
 
 /** Tracks the machines that this process hasn't heard from yet. */

@@ -6,8 +6,8 @@
  * support. A fifth is subtracted to allow for clock drift.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { majorityOf, safeLeaseMs } from "./ring_options.ts";
 
 /** The lease on at most one epoch's token. */

@@ -16,8 +16,8 @@
  * has had a quorum for longer, they stop granting the lock.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import {
   type ListQuery,
   type ListReport,

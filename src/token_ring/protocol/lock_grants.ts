@@ -6,8 +6,8 @@
  * After that, the grant depends only on the lease, not on the token.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { Lease } from "./lease.ts";
 import { fencingNumber, type Token } from "./messages.ts";
 import type { LockRequest, TokenRingOutbox } from "./outbox.ts";

@@ -3,8 +3,8 @@
  * current view. Only the token's owner changes the view.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { RingMember, RingView, Token } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";

@@ -5,7 +5,7 @@
  * ignores messages addressed to the previous one.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 
 /** The maximum number of machines in a file. */
 export const MAX_NODES = 64;

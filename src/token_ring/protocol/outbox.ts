@@ -3,7 +3,7 @@
  * these methods.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingMessage, RingView, Token, Vote } from "./messages.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 

@@ -7,9 +7,9 @@
  * quorum again.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Acceptor } from "./acceptor.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { LockGrants } from "./lock_grants.ts";
 import type { Membership, NextHop } from "./membership.ts";
 import { GRANTS_PER_EPOCH, type Renew, type Support, type Token } from "./messages.ts";

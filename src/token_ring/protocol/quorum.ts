@@ -8,8 +8,8 @@
  * while sends probes.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
 import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_options.ts";

@@ -6,7 +6,7 @@
  * it suspect the others.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 
 /** A machine is unreachable after this many unanswered requests in a row. */
 const UNREACHABLE_REQUESTS = 5;

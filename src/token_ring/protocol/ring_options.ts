@@ -3,7 +3,7 @@
  * that the ring's safety depends on.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ListState, MachineId, RingView, Vote } from "./messages.ts";
 
 /** A node's history of machine lists at start-up. */

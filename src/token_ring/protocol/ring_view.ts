@@ -1,6 +1,6 @@
 /** Operations on views: the members of a ring and their order. */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import type { RingMember, RingView } from "./messages.ts";
 
 /** The placeholder before the first view. */

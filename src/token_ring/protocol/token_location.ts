@@ -1,6 +1,6 @@
 /** Tracks where the token is: here, in transit to the next member, or elsewhere. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { RingMember, Token, TokenVersion } from "./messages.ts";
 
 const RESEND_FIRST_MS: Millis = 20;

@@ -16,13 +16,13 @@
  * Times are in milliseconds on each node's own monotonic clock.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { Election } from "./election.ts";
 import { FirstStart } from "./first_start.ts";
-import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./coverage.ts";
 import { ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";

@@ -5,7 +5,7 @@ import {
   type RingHistory,
   type TokenArrived,
 } from "../history/ring_history.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import {
   type Excerpt,
   excerpt,

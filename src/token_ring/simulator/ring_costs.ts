@@ -1,6 +1,6 @@
 /** The costs of a simulated run of a token ring. */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { lockWaits } from "../history/lock_waits.ts";
 import type { RingEvent, RingHistory, TokenArrived } from "../history/ring_history.ts";

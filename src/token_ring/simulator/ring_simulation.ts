@@ -13,14 +13,14 @@ import type {
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
-import { RingTargetedFaults } from "./ring_ambushes.ts";
-import { RingMinorityFault } from "./ring_lasting_fault.ts";
+import { RingTargetedFaults } from "./ring_targeted_faults.ts";
+import { RingMinorityFault } from "./ring_minority_fault.ts";
 import { RingListChanges } from "./ring_list_changes.ts";
-import { RingFaultInjector } from "./ring_troubles.ts";
+import { RingFaultInjector } from "./ring_fault_injector.ts";
 import { calmPeriods, checkableCrashes, ringBounds, type TokenCrash } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";

@@ -1,7 +1,7 @@
 /** The options of a simulated token ring. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { FAULT_PERIOD_KNOB } from "../../simulation/simulator/faults.ts";
 import {
   count,

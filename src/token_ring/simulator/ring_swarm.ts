@@ -1,11 +1,11 @@
 /** Swarm testing for token rings: each seed draws its own ring, load and faults. */
 
-import { Random } from "../../core/protocol/random.ts";
+import { Random } from "../../base/random.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { drawAttackerRate } from "../../simulation/simulator/stranger.ts";
-import { POST_OUTAGE_CRASH_LEASES } from "./ring_ambushes.ts";
+import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
+import { POST_OUTAGE_CRASH_LEASES } from "./ring_targeted_faults.ts";
 import { NO_RING_FAULTS, type RingFaults } from "./ring_faults.ts";
 import {
   RECOVERY_LEASES,

@@ -1,6 +1,6 @@
 /** The view of a token ring simulation that its machines, lock users and fault injectors share. */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Untimed } from "../../simulation/simulator/world_simulation.ts";

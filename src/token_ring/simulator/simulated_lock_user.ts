@@ -6,9 +6,9 @@
  * clock, even while the node's process is paused or dead.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Random } from "../../base/random.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
 import type { RingWorld } from "./ring_world.ts";
 

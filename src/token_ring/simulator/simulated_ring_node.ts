@@ -6,8 +6,8 @@
  * dropped, or performed when the process resumes.
  */
 
-import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
 import { afterListChange } from "../protocol/list_change.ts";
 import {
@@ -21,7 +21,7 @@ import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingNodeState } from "../history/ring_history.ts";
 import { renumberedVote } from "../protocol/acceptor.ts";
 import { readGroup } from "../wire/ring_datagrams.ts";
-import { RingCodecs } from "../wire/ring_languages.ts";
+import { RingCodecs } from "../wire/ring_codecs.ts";
 import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingPacket, RingWorld } from "./ring_world.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";

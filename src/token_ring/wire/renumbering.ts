@@ -3,7 +3,7 @@
  * order.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import type { RingMessage, RingView } from "../protocol/messages.ts";
 
 export class Renumbering {

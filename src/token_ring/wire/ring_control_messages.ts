@@ -14,10 +14,10 @@
  * ```
  */
 
-import { type Refusals, refusals } from "../../core/wire/refusals.ts";
-import type { Millis } from "../../core/protocol/process.ts";
+import { type Refusals, refusals } from "../../codec/refusals.ts";
+import type { Millis } from "../../base/process.ts";
 import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
-import type { RingConfig, RingMachine } from "./ring_lists.ts";
+import type { RingConfig, RingMachine } from "./list_datagrams.ts";
 import {
   address,
   array,
@@ -32,7 +32,7 @@ import {
   record,
   type Shape,
   text,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 /** The node that the client expects. Any other node refuses the request. */
 export interface RequestTarget {

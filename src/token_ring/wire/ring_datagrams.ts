@@ -16,7 +16,7 @@
  * path: see `ring_templates.ts`.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
+import type { ProcessId } from "../../base/process.ts";
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
@@ -29,7 +29,7 @@ import {
   type TokenMessage,
   type TokenVersion,
 } from "../protocol/messages.ts";
-import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import {
   type Codec,
   DATAGRAM_VERSION,
@@ -37,7 +37,7 @@ import {
   MessageTuples,
   table,
   Tuple,
-} from "../../core/wire/tuples.ts";
+} from "../../codec/tuples.ts";
 import { Renumbering } from "./renumbering.ts";
 import { type RingDatagram, RingTemplates } from "./ring_templates.ts";
 import {
@@ -48,7 +48,7 @@ import {
   invalidField,
   nullable,
   number,
-} from "../../core/wire/validation.ts";
+} from "../../codec/validation.ts";
 
 /** The kinds of ring datagrams. They don't overlap with those of frames and chats. */
 export const RingDatagramKind = {

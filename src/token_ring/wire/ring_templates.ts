@@ -6,8 +6,8 @@
  * else goes through the library and full validation, and only validated datagrams become templates.
  */
 
-import type { ProcessId } from "../../core/protocol/process.ts";
-import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
+import type { ProcessId } from "../../base/process.ts";
+import { MsgpackReader } from "../../codec/msgpack_reader.ts";
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../../main.ts";
-import { Programs } from "../../core/cli/nodes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { Programs } from "../../cli/nodes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** It runs until it is stopped, but only connects to others. */

@@ -6,7 +6,7 @@
  */
 
 import assert from "node:assert/strict";
-import { parseOptions } from "../../../src/core/cli/parse_options.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { command as gossip } from "../../../src/gossip/cli/simulate_gossip_command.ts";
 import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
@@ -17,8 +17,8 @@ import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_c
 import { command as persistent } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
-import { baselineCosts } from "../../../src/simulation/cli/earlier_costs.ts";
-import { Yielder } from "../../../src/simulation/cli/turns.ts";
+import { baselineCosts } from "../../../src/simulation/cli/reference_costs.ts";
+import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
 import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
@@ -50,7 +50,7 @@ async function check<Run extends FinishedRun>(
   assert.deepEqual(wordless, [], "costs are named in words");
   const baseline = await baselineCosts(plan) ?? {};
   const changed = compareCosts(tally.costs, baseline).filter(({ change }) => change !== null);
-  assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/usual_costs.ts");
+  assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/baseline_costs.ts");
 }
 
 ioTest("everything still happens to ordered multicast", async () => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../../main.ts";
-import { parseOptions } from "../../../src/core/cli/parse_options.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { findTopic } from "../../../src/app/cli/topics.ts";
 
 /**

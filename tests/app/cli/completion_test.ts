@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../../main.ts";
 import { suggestNext } from "../../../src/app/cli/completion_command.ts";
-import { runToEnd } from "../../core/cli/processes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { runToEnd } from "../../cli/processes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { ioTest } from "../../permissions.ts";
 

@@ -7,10 +7,10 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { SECRET_VARIABLE } from "../../../src/core/cli/secret_option.ts";
-import { newSecret } from "../../../src/core/host/secret_file.ts";
-import { masked, MEASURED, type Varying } from "../../core/cli/masked_output.ts";
-import { mpcommWords } from "../../core/cli/mpcomm.ts";
+import { SECRET_VARIABLE } from "../../../src/cli/secret_option.ts";
+import { newSecret } from "../../../src/net/secret_file.ts";
+import { masked, MEASURED, type Varying } from "../../cli/masked_output.ts";
+import { mpcommWords } from "../../cli/mpcomm.ts";
 import { quoteForShell } from "./program_folder.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";

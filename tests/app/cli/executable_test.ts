@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { VERSION } from "../../../src/core/cli/version.ts";
-import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
-import { buildIfStale, IS_FROM_SOURCE } from "../../core/cli/mpcomm.ts";
+import { VERSION } from "../../../src/cli/version.ts";
+import { RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { buildIfStale, IS_FROM_SOURCE } from "../../cli/mpcomm.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 

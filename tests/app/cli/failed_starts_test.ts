@@ -8,10 +8,10 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { Journal } from "../../../src/core/history/journal.ts";
+import { Journal } from "../../../src/history/journal.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
-import { HTML_PREFIX } from "../../../src/report/html_beginning.ts";
-import { startHere } from "../../core/cli/run_here.ts";
+import { HTML_PREFIX } from "../../../src/report/html_prefix.ts";
+import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

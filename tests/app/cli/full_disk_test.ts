@@ -1,9 +1,9 @@
 /** A disk that can't be written is exit code 1: not 2, after which systemd gives up, and not 0. */
 
 import assert from "node:assert/strict";
-import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
-import { startHere } from "../../core/cli/run_here.ts";
-import { CAN_MOUNT, onFullDisk, onTmpfs } from "../../core/cli/small_disk.ts";
+import { RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { startHere } from "../../cli/run_here.ts";
+import { CAN_MOUNT, onFullDisk, onTmpfs } from "../../cli/small_disk.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

@@ -3,14 +3,9 @@
  */
 
 import assert from "node:assert/strict";
-import { DEAD_ADDRESS, NamedMachines } from "../../core/cli/named_machines.ts";
-import { type Machine, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
-import {
-  assertClean,
-  type Program,
-  type RunningProcess,
-  runsOf,
-} from "../../core/cli/processes.ts";
+import { DEAD_ADDRESS, NamedMachines } from "../../cli/named_machines.ts";
+import { type Machine, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import { assertClean, type Program, type RunningProcess, runsOf } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
 const reason = await whyNoNamespaces();

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Metrics } from "../../../src/core/host/metrics.ts";
+import type { Metrics } from "../../../src/os/metrics.ts";
 import { filesBelow } from "../../scripts/files_below.ts";
 
 const SOURCE = new URL("../../../src/", import.meta.url);

@@ -5,8 +5,8 @@
 
 import { COMMANDS } from "../../../main.ts";
 import { runToExit } from "../../../src/app/cli/program.ts";
-import { LOCAL_LAUNCHER } from "../../../src/lab/host/lab_place.ts";
-import { spawnHere } from "../../core/cli/run_here.ts";
+import { LOCAL_LAUNCHER } from "../../../src/lab/host/launcher.ts";
+import { spawnHere } from "../../cli/run_here.ts";
 
 LOCAL_LAUNCHER.spawn = spawnHere;
 await runToExit(COMMANDS, Deno.args);

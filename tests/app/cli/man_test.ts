@@ -13,8 +13,8 @@ import {
 import { TOPICS } from "../../../src/app/cli/topics.ts";
 import { filesBelow } from "../../scripts/files_below.ts";
 import { assertCommandLine } from "./command_lines.ts";
-import { runToEnd } from "../../core/cli/processes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { runToEnd } from "../../cli/processes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { manPage, VARIABLES } from "../../../src/app/cli/man_page.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 

@@ -6,8 +6,8 @@
  */
 
 import assert from "node:assert/strict";
-import { refuses, startHere } from "../../core/cli/run_here.ts";
-import type { Program } from "../../core/cli/processes.ts";
+import { refuses, startHere } from "../../cli/run_here.ts";
+import type { Program } from "../../cli/processes.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";

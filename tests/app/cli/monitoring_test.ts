@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import type { Program } from "../../core/cli/processes.ts";
-import { startHere } from "../../core/cli/run_here.ts";
+import type { Program } from "../../cli/processes.ts";
+import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
 import { BOUND_MS } from "../../news.ts";

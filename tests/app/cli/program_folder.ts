@@ -4,7 +4,7 @@
  * @module
  */
 
-import { mpcommWords } from "../../core/cli/mpcomm.ts";
+import { mpcommWords } from "../../cli/mpcomm.ts";
 import { writeExecutable } from "../../executable_file.ts";
 
 /** A folder for the PATH, which is removed on disposal. */

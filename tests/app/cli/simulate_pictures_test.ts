@@ -3,9 +3,9 @@ import { PAPER_TABLES } from "../../../src/gossip/simulator/demers_1987.ts";
 import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
 import type { PersistentReport } from "../../../src/persistent/report/persistent_report.ts";
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
-import { assertRefused } from "../../core/cli/processes.ts";
-import { inFolder, readReport } from "../../core/cli/reports.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { assertRefused } from "../../cli/processes.ts";
+import { inFolder, readReport } from "../../cli/reports.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** Runs `mpcomm simulate` with a report, and reads it. */

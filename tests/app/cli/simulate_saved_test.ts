@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseOptions } from "../../../src/core/cli/parse_options.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { command as gossipCommand } from "../../../src/gossip/cli/simulate_gossip_command.ts";
 import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
@@ -12,10 +12,10 @@ import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_c
 import { command as persistentCommand } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { allOptions, minimalOptions } from "../../../src/simulation/cli/spelling.ts";
+import { allOptions, minimalOptions } from "../../../src/simulation/cli/run_command_line.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
-import { inFolder, readReport } from "../../core/cli/reports.ts";
+import { inFolder, readReport } from "../../cli/reports.ts";
 import { only, SimulateCommand } from "./simulations.ts";
 import { ioTest } from "../../permissions.ts";
 import type { GossipSwarmOptions } from "../../../src/gossip/cli/gossip_knobs.ts";

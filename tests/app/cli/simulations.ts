@@ -5,15 +5,10 @@
  */
 
 import assert from "node:assert/strict";
-import {
-  assertRefused,
-  type Ending,
-  type PrintedEvent,
-  runToEnd,
-} from "../../core/cli/processes.ts";
-import { SEED_VERSION } from "../../../src/core/cli/version.ts";
+import { assertRefused, type Ending, type PrintedEvent, runToEnd } from "../../cli/processes.ts";
+import { SEED_VERSION } from "../../../src/cli/version.ts";
 import type { BugDescription } from "../../../src/simulation/cli/campaign_plan.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 type Counts = Readonly<Record<string, number>>;

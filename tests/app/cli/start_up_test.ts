@@ -6,10 +6,10 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { pause } from "../../../src/core/host/pause.ts";
-import { IS_FROM_SOURCE, mpcommWords } from "../../core/cli/mpcomm.ts";
-import { assertRefused, Program, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
-import { refuses } from "../../core/cli/run_here.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { IS_FROM_SOURCE, mpcommWords } from "../../cli/mpcomm.ts";
+import { assertRefused, Program, RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { refuses } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { Chats, delivered, inViewOf, linesOf } from "../../chat/cli/chats.ts";
-import { ask, Programs } from "../../core/cli/nodes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { ask, Programs } from "../../cli/nodes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips, hears } from "../../gossip/cli/gossips.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";

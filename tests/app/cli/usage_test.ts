@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { assertRefused, runToEnd } from "../../core/cli/processes.ts";
-import { refuses } from "../../core/cli/run_here.ts";
+import { assertRefused, runToEnd } from "../../cli/processes.ts";
+import { refuses } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The arguments after `mpcomm`, and the expected error. */

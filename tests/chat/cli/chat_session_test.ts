@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { ChatGenerator } from "../../../src/core/cli/random_lines.ts";
+import { ChatGenerator } from "../../../src/cli/random_lines.ts";
 import { ChatOutput } from "../../../src/chat/cli/chat_output.ts";
 import { ChatSession } from "../../../src/chat/cli/chat_session.ts";
-import { LINE_LENGTH_MAX } from "../../../src/core/cli/terminal/line_reader.ts";
-import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
-import type { Presence } from "../../../src/multicast/protocol/standing/standing_news.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
-import { VirtualClock } from "../../core/host/virtual_clock.ts";
-import { FakeStreams } from "../../core/cli/fake_streams.ts";
+import { LINE_LENGTH_MAX } from "../../../src/cli/terminal/line_reader.ts";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
+import type { Presence } from "../../../src/multicast/protocol/discovery/named_group_events.ts";
+import { Random } from "../../../src/base/random.ts";
+import { VirtualClock } from "../../os/virtual_clock.ts";
+import { FakeStreams } from "../../cli/fake_streams.ts";
 import { News } from "../../news.ts";
 
 const NEVER = new AbortController().signal;

@@ -5,8 +5,8 @@
  */
 
 import assert from "node:assert/strict";
-import { pause } from "../../../src/core/host/pause.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { Random } from "../../../src/base/random.ts";
 import { effort } from "../../effort.ts";
 import { assertFifo, Chats, delivered, linesOf } from "./chats.ts";
 import { ioTest } from "../../permissions.ts";

@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { Chats, delivered, inViewOf } from "./chats.ts";
-import { hasTerminal, ON_TERMINAL, Onlooker, TIMES } from "../../core/cli/on_terminal.ts";
+import { hasTerminal, ON_TERMINAL, Onlooker, TIMES } from "../../cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
 
 const person = new Onlooker(TIMES);

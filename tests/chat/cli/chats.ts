@@ -5,8 +5,8 @@
  */
 
 import assert from "node:assert/strict";
-import { Nodes } from "../../core/cli/nodes.ts";
-import type { PrintedEvent, Program } from "../../core/cli/processes.ts";
+import { Nodes } from "../../cli/nodes.ts";
+import type { PrintedEvent, Program } from "../../cli/processes.ts";
 
 /** A line as all members see it. */
 export interface DeliveredLine {

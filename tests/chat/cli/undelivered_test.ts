@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { begun, Chats, delivered } from "./chats.ts";
-import type { PrintedEvent } from "../../core/cli/processes.ts";
+import type { PrintedEvent } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest("quitting while cut off reports the lost lines, to a user and to a script", async () => {

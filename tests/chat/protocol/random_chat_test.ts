@@ -1,7 +1,7 @@
 /** Random chats whose processes are killed, paused, cut off and restarted. */
 
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { effort } from "../../effort.ts";
 import { type Chatter, isView, VirtualChat } from "./virtual_chat.ts";
 

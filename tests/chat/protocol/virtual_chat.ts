@@ -13,9 +13,9 @@ import {
   type VirtualNamedGroupOptions,
   VirtualProcess,
   VirtualStanding,
-} from "../../multicast/protocol/standing/virtual_standing.ts";
+} from "../../multicast/protocol/discovery/virtual_named_group.ts";
 
-export { LIST } from "../../multicast/protocol/standing/virtual_standing.ts";
+export { LIST } from "../../multicast/protocol/discovery/virtual_named_group.ts";
 
 /** One process, from its start to its end. */
 export class Chatter extends VirtualProcess<ChatGroup> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { ChatLine, ChatState } from "../../../src/chat/protocol/chat_messages.ts";
 import { chatCodec, MAX_LINE_BYTES } from "../../../src/chat/wire/chat_messages.ts";
-import { encodeValue } from "../../../src/core/wire/msgpack.ts";
-import { testMessageReader, withElements } from "../../core/wire/message_reader_tests.ts";
+import { encodeValue } from "../../../src/codec/msgpack.ts";
+import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
 
 const MAX = 2 ** 32 - 1;
 const LINE: ChatLine = { seq: 7, text: "hello" };

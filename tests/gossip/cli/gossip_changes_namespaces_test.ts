@@ -4,9 +4,9 @@
 
 import assert from "node:assert/strict";
 import { Gossips, hears, upOf } from "./gossips.ts";
-import { ask } from "../../core/cli/nodes.ts";
-import { type Machine, Machines, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
-import type { Program } from "../../core/cli/processes.ts";
+import { ask } from "../../cli/nodes.ts";
+import { type Machine, Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import type { Program } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
 const reason = await whyNoNamespaces();

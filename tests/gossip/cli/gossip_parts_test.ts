@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { ChatGenerator } from "../../../src/core/cli/random_lines.ts";
-import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
-import { durationOrOff } from "../../../src/core/cli/values/quantities.ts";
-import { parseNames } from "../../../src/core/cli/values/words.ts";
-import { SYSTEM_CLOCK } from "../../../src/core/host/links/link_clock.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { ChatGenerator } from "../../../src/cli/random_lines.ts";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
+import { durationOrOff } from "../../../src/cli/values/quantities.ts";
+import { parseNames } from "../../../src/cli/values/keywords.ts";
+import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";
+import { Random } from "../../../src/base/random.ts";
 import { assertCanAdd } from "../../../src/gossip/cli/gossip_machines.ts";
 import { watchMachines } from "../../../src/gossip/cli/machines_watcher.ts";
 import { News } from "../../news.ts";
@@ -13,9 +13,9 @@ import { type GossipPort, GossipSession } from "../../../src/gossip/cli/gossip_s
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
 import { loadWords } from "../../../src/gossip/cli/gossip_words.ts";
 import type { GossipReport, Rumor } from "../../../src/gossip/host/gossip_host.ts";
-import { FakeStreams } from "../../core/cli/fake_streams.ts";
-import type { PrintedEvent } from "../../core/cli/processes.ts";
-import { inFolder } from "../../core/cli/reports.ts";
+import { FakeStreams } from "../../cli/fake_streams.ts";
+import type { PrintedEvent } from "../../cli/processes.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 const REPORT: GossipReport = {

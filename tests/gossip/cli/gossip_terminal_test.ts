@@ -6,9 +6,9 @@
 
 import assert from "node:assert/strict";
 import { Gossips, hears } from "./gossips.ts";
-import { ask } from "../../core/cli/nodes.ts";
-import { RunningProcess } from "../../core/cli/processes.ts";
-import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../core/cli/on_terminal.ts";
+import { ask } from "../../cli/nodes.ts";
+import { RunningProcess } from "../../cli/processes.ts";
+import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** Wide enough that no error message wraps, however long the file's name is. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
-import { ask } from "../../core/cli/nodes.ts";
-import { assertBadMachines } from "../../core/cli/bad_machines.ts";
-import { assertRefused, type Program } from "../../core/cli/processes.ts";
-import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { ask } from "../../cli/nodes.ts";
+import { assertBadMachines } from "../../cli/bad_machines.ts";
+import { assertRefused, type Program } from "../../cli/processes.ts";
+import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 const isPosix = Deno.build.os !== "windows";

@@ -1,7 +1,7 @@
 /** A gossip network for tests. */
 
-import { Nodes } from "../../core/cli/nodes.ts";
-import type { PrintedEvent, Program } from "../../core/cli/processes.ts";
+import { Nodes } from "../../cli/nodes.ts";
+import type { PrintedEvent, Program } from "../../cli/processes.ts";
 
 /** The nodes of a machines file. */
 export class Gossips extends Nodes {

@@ -5,11 +5,11 @@ import {
   GossipTransport,
   MAX_UDP_BYTES,
 } from "../../../src/gossip/host/gossip_transport.ts";
-import { connectTcp } from "../../../src/core/host/tcp_client.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { GossipMessage } from "../../../src/gossip/protocol/messages.ts";
-import { formatAddress } from "../../../src/core/protocol/address.ts";
+import { formatAddress } from "../../../src/base/address.ts";
 import { encodeGossip, MAX_GOSSIP_BYTES } from "../../../src/gossip/wire/gossip_messages.ts";
-import type { LinkSpec } from "../../../src/core/host/links/link_spec.ts";
+import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS, News } from "../../news.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";

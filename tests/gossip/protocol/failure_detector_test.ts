@@ -11,7 +11,7 @@ import {
   type MemberState,
   REFUSAL_PROBE,
 } from "../../../src/gossip/protocol/messages.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { record } from "../wire/gossip_fixture.ts";
 
 const OPTIONS: MembershipOptions = {

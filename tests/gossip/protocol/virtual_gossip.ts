@@ -14,8 +14,8 @@
  */
 
 import assert from "node:assert/strict";
-import type { Millis } from "../../../src/core/protocol/process.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import type { Millis } from "../../../src/base/process.ts";
+import { Random } from "../../../src/base/random.ts";
 import { GossipNode } from "../../../src/gossip/protocol/gossip_node.ts";
 import {
   DEFAULT_MEMBERSHIP,
@@ -28,7 +28,7 @@ import type {
   NodeName,
   Rumor,
 } from "../../../src/gossip/protocol/messages.ts";
-import { deepCopy, VirtualProcess, VirtualWorld } from "../../core/protocol/virtual_world.ts";
+import { deepCopy, VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
 
 /** The command's default settings. */
 const KNOBS: Omit<GossipOptions, "name" | "address" | "run" | "incarnation"> = {

@@ -3,7 +3,7 @@ import {
   gossipSwarmReport,
   SPREAD_STEPS_MAX,
 } from "../../../src/gossip/report/gossip_swarm_report.ts";
-import { swarmSteps } from "../../../src/gossip/report/model/steps/swarm_steps.ts";
+import { swarmSteps } from "../../../src/gossip/report/model/swarm_steps.ts";
 import { epidemicCurves } from "../../../src/gossip/report/gossip_report.ts";
 import {
   GOSSIP_PROPERTY_DESCRIPTIONS,

@@ -9,7 +9,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import {
   compareWithPaper,
   PAPER_MEASURES,

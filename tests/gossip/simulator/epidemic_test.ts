@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { BrokenInvariant } from "../../../src/core/protocol/assert.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { BrokenInvariant } from "../../../src/base/assert.ts";
+import { Random } from "../../../src/base/random.ts";
 import {
   CURVE_CYCLES_MAX,
   CURVE_TRIALS_MAX,

@@ -17,10 +17,10 @@ import {
   MAX_NODE_NAME,
   readGossip,
 } from "../../../src/gossip/wire/gossip_messages.ts";
-import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
+import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import { RingDatagramKind } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { ENVELOPE, gossip, GOSSIP_BODIES } from "./gossip_fixture.ts";
-import { testMessageReader, withElements } from "../../core/wire/message_reader_tests.ts";
+import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
 
 const BODIES: readonly GossipBody[] = Object.values(GOSSIP_BODIES);
 const VALID = BODIES.map((body) => encodeGossip(gossip(body)));

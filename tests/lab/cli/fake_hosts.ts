@@ -9,8 +9,8 @@
 
 import { ownPlatform } from "../../../src/lab/cli/hosts/executables.ts";
 import { freePort } from "../../free_ports.ts";
-import { mpcommWords } from "../../core/cli/mpcomm.ts";
-import { ProcessTag } from "../../core/cli/processes.ts";
+import { mpcommWords } from "../../cli/mpcomm.ts";
+import { ProcessTag } from "../../cli/processes.ts";
 import { writeExecutable } from "../../executable_file.ts";
 
 /** `ssh ... -- HOST SCRIPT`, without anything to connect to. */

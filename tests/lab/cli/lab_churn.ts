@@ -7,8 +7,8 @@
  */
 
 import assert from "node:assert/strict";
-import { mpcommWords } from "../../core/cli/mpcomm.ts";
-import { assertClean, type Ending, runsOf } from "../../core/cli/processes.ts";
+import { mpcommWords } from "../../cli/mpcomm.ts";
+import { assertClean, type Ending, runsOf } from "../../cli/processes.ts";
 
 const KILLS = 200;
 const PEERS = 5;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { assertClean, type Ending, runsOf, runToEnd } from "../../core/cli/processes.ts";
+import { assertClean, type Ending, runsOf, runToEnd } from "../../cli/processes.ts";
 import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
-import { inFolder } from "../../core/cli/reports.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { FakeHosts } from "./fake_hosts.ts";
 import { ioTest } from "../../permissions.ts";
 

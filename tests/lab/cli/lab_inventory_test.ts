@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../free_ports.ts";
 import { FakeHosts } from "./fake_hosts.ts";
-import { look, ofType } from "../../multicast/cli/live_viewer.ts";
+import { look, ofType } from "../../compare/cli/live_viewer.ts";
 import {
   assertClean,
   assertRefused,
   RunningProcess,
   runsOf,
   runToEnd,
-} from "../../core/cli/processes.ts";
-import { readReport } from "../../core/cli/reports.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+} from "../../cli/processes.ts";
+import { readReport } from "../../cli/reports.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 const linux = Deno.build.os === "linux";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { assertRefused, ProcessTag, runToEnd } from "../../core/cli/processes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { assertRefused, ProcessTag, runToEnd } from "../../cli/processes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest(

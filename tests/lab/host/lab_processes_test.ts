@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Launcher } from "../../../src/lab/host/lab_place.ts";
+import type { Launcher } from "../../../src/lab/host/launcher.ts";
 import { LabProcesses, type Received } from "../../../src/lab/host/lab_processes.ts";
 import { ioTest } from "../../permissions.ts";
 

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { ProgramFolder } from "../../app/cli/program_folder.ts";
-import { Program, RunningProcess } from "../../core/cli/processes.ts";
+import { Program, RunningProcess } from "../../cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 

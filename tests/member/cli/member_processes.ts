@@ -11,7 +11,7 @@ import {
   RunningProcess,
   runToEnd,
   type StartOptions,
-} from "../../core/cli/processes.ts";
+} from "../../cli/processes.ts";
 import { inTime } from "../../news.ts";
 
 /** A member's row in the event of `member status`. */

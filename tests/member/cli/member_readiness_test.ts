@@ -6,8 +6,8 @@
 
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import type { Program } from "../../core/cli/processes.ts";
-import { startHere } from "../../core/cli/run_here.ts";
+import type { Program } from "../../cli/processes.ts";
+import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

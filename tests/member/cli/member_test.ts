@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { startHere } from "../../core/cli/run_here.ts";
+import { startHere } from "../../cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 import { decodeSizeAnswer, encodeSizeProbe } from "../../../src/multicast/wire/probe_datagram.ts";

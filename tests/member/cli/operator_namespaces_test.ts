@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { type Machine, Machines, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
-import { RunningProcess, runToEnd, type StartOptions } from "../../core/cli/processes.ts";
+import { type Machine, Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import { RunningProcess, runToEnd, type StartOptions } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import {

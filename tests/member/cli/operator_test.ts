@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { connect, createServer, type Socket } from "node:net";
-import { newSecret } from "../../../src/core/host/secret_file.ts";
-import { hasTerminal, ON_TERMINAL } from "../../core/cli/on_terminal.ts";
-import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
+import { newSecret } from "../../../src/net/secret_file.ts";
+import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

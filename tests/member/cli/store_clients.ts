@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Operation } from "../../../src/multicast/history/operation.ts";
-import type { Random } from "../../../src/core/protocol/random.ts";
+import type { Operation } from "../../../src/judge/history/operation.ts";
+import type { Random } from "../../../src/base/random.ts";
 
 /** An operation that may not be answered yet. */
 type Asked = { -readonly [Field in keyof Operation]: Operation[Field] };

@@ -9,10 +9,10 @@
  */
 
 import { parseArgs } from "node:util";
-import { pause } from "../../../src/core/host/pause.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
-import { checkLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
-import type { Operation } from "../../../src/multicast/history/operation.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { Random } from "../../../src/base/random.ts";
+import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
+import type { Operation } from "../../../src/judge/history/operation.ts";
 import { inTime } from "../../news.ts";
 import { StoreClient } from "./store_clients.ts";
 import { type Part, PARTS, type Replica, Stores } from "./stores.ts";

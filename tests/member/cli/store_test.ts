@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
-import { checkLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
-import type { Operation } from "../../../src/multicast/history/operation.ts";
+import { Random } from "../../../src/base/random.ts";
+import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
+import type { Operation } from "../../../src/judge/history/operation.ts";
 import { ProgramFolder } from "../../app/cli/program_folder.ts";
-import { RunningProcess } from "../../core/cli/processes.ts";
+import { RunningProcess } from "../../cli/processes.ts";
 import { StoreClient } from "./store_clients.ts";
 import { EXAMPLE, PYTHON, Stores } from "./stores.ts";
 import { ioTest } from "../../permissions.ts";

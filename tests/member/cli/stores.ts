@@ -6,8 +6,8 @@
 
 import { fileURLToPath } from "node:url";
 import { ProgramFolder, quoteForShell } from "../../app/cli/program_folder.ts";
-import { mpcommWords } from "../../core/cli/mpcomm.ts";
-import { type Ending, Program, RunningProcess } from "../../core/cli/processes.ts";
+import { mpcommWords } from "../../cli/mpcomm.ts";
+import { type Ending, Program, RunningProcess } from "../../cli/processes.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 
 /** Where the store is. */

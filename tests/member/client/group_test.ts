@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { type Group, type GroupEvent, type GroupOptions, joinGroup } from "mpcomm";
-import { startHere } from "../../core/cli/run_here.ts";
+import { startHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { freePort } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";

@@ -7,10 +7,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { PassThrough, Writable } from "node:stream";
-import { encodeFrame } from "../../../src/core/wire/framing.ts";
+import { encodeFrame } from "../../../src/codec/framing.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
-import { Registration } from "../../../src/multicast/host/manager_client.ts";
+import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { ioTest } from "../../permissions.ts";
 import { TestProgram, withManager } from "./test_program.ts";
 

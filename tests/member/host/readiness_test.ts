@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { ManagerServer } from "../../../src/multicast/host/manager_server.ts";
+import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TestProgram, withManager } from "./test_program.ts";

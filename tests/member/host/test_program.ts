@@ -5,15 +5,15 @@
  */
 
 import { PassThrough } from "node:stream";
-import { Authenticator } from "../../../src/core/host/door.ts";
-import { FrameReader } from "../../../src/core/wire/framing.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { Authenticator } from "../../../src/net/authenticator.ts";
+import { FrameReader } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import {
   ProgramMember,
   type ProgramMemberOptions,
 } from "../../../src/member/host/program_member.ts";
 import type { Phase } from "../../../src/member/host/program_readiness.ts";
-import { ManagerServer } from "../../../src/multicast/host/manager_server.ts";
+import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import { News } from "../../news.ts";
 
 /** An event that a program reads. */

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { effort } from "../../effort.ts";
 import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 

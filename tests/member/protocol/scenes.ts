@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import type { VirtualNamedGroupOptions } from "../../multicast/protocol/standing/virtual_standing.ts";
+import type { VirtualNamedGroupOptions } from "../../multicast/protocol/discovery/virtual_named_group.ts";
 import type { VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 
 /** Starts these, and waits until they are a group. */

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import type { Order } from "../../../src/core/protocol/process.ts";
+import type { Order } from "../../../src/base/process.ts";
 import { areTogether, begin, Partition } from "./scenes.ts";
 import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 

@@ -3,17 +3,17 @@
  * group's callbacks change.
  */
 
-import type { Millis } from "../../../src/core/protocol/process.ts";
+import type { Millis } from "../../../src/base/process.ts";
 import { type Program, ProgramGroup } from "../../../src/member/protocol/program_group.ts";
 import type { Snapshot } from "../../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../../src/member/wire/replica_state.ts";
-import type { NamedGroupEvent } from "../../../src/multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../../src/multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import {
   type VirtualNamedGroupOptions,
   VirtualProcess,
   VirtualStanding,
-} from "../../multicast/protocol/standing/virtual_standing.ts";
+} from "../../multicast/protocol/discovery/virtual_named_group.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

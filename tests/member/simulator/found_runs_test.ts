@@ -6,7 +6,7 @@
  */
 
 import assert from "node:assert/strict";
-import { parseOptions } from "../../../src/core/cli/parse_options.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 import {
   findMemberViolations,
   planMemberCampaign,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Journal } from "../../../src/core/history/journal.ts";
+import { Journal } from "../../../src/history/journal.ts";
 import { checkPace } from "../../../src/multicast/checkers/pace.ts";
 
 /** A run in which process 1 delivers a message of process 0 after `tookMs`. */

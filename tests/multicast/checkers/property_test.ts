@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { checkRun } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { DELIVERY_PROPERTIES, REFERENCE, referenceMeasures, ReferenceRun } from "./reference.ts";
 import { describeSample, samples } from "./random_runs.ts";
 import { assertProof } from "./witness.ts";

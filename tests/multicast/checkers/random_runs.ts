@@ -5,7 +5,7 @@
  */
 
 import fc from "fast-check";
-import type { Run } from "../../../src/core/history/run.ts";
+import type { Run } from "../../../src/history/run.ts";
 import { type Action, actionsOf, cleanActions, runOfActions } from "./script.ts";
 
 /** A run, and which of its journals are said to be damaged. */

@@ -3,7 +3,7 @@
  * messages as strings. Property tests compare the fast checkers with these.
  */
 
-import type { LatencyOf, Run } from "../../../src/core/history/run.ts";
+import type { LatencyOf, Run } from "../../../src/history/run.ts";
 import {
   type Outcome,
   PROPERTIES,

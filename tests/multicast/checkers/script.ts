@@ -8,10 +8,10 @@
  * @module
  */
 
-import { DeliveryDigest } from "../../../src/core/history/delivery_digest.ts";
-import type { Run } from "../../../src/core/history/run.ts";
+import { DeliveryDigest } from "../../../src/history/delivery_digest.ts";
+import type { Run } from "../../../src/history/run.ts";
 import type { DigestRun } from "../../../src/multicast/checkers/digest_run.ts";
-import { EVENT_KINDS, type EventKind, Journal } from "../../../src/core/history/journal.ts";
+import { EVENT_KINDS, type EventKind, Journal } from "../../../src/history/journal.ts";
 
 /** One event of a script. */
 export interface Action {

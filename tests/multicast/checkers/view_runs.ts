@@ -5,9 +5,9 @@
  */
 
 import fc from "fast-check";
-import type { ViewRecord } from "../../../src/core/protocol/view_record.ts";
-import { EVENT_KINDS, Journal } from "../../../src/core/history/journal.ts";
-import type { Run } from "../../../src/core/history/run.ts";
+import type { ViewRecord } from "../../../src/base/view_record.ts";
+import { EVENT_KINDS, Journal } from "../../../src/history/journal.ts";
+import type { Run } from "../../../src/history/run.ts";
 import { type Action, actionsOf } from "./script.ts";
 
 /** What one process did, and the views that it was in. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Run } from "../../../src/core/history/run.ts";
-import type { Departure, ViewRecord } from "../../../src/core/protocol/view_record.ts";
-import { checkRun, promised } from "../../../src/multicast/checkers/judge.ts";
+import type { Run } from "../../../src/history/run.ts";
+import type { Departure, ViewRecord } from "../../../src/base/view_record.ts";
+import { checkRun, promised } from "../../../src/multicast/checkers/check_run.ts";
 import { effort } from "../../effort.ts";
 import {
   describeHistory,

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import type { Run } from "../../../src/core/history/run.ts";
+import type { Run } from "../../../src/history/run.ts";
 import type { Witness } from "../../../src/multicast/checkers/verdict.ts";
 import { directDependencies, earlierOfSender, ReferenceRun } from "./reference.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
+import { NO_PLAN } from "../../../src/base/fault_plan.ts";
 import { formatFaultOptions, messagesToOutlast } from "../../../src/multicast/cli/fault_options.ts";
-import { assertRefused } from "../../core/cli/processes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { assertRefused } from "../../cli/processes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 const INTERVAL = { minMs: 5, maxMs: 15 };

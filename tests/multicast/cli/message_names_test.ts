@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { explainName, explainNameOnce } from "../../../src/multicast/cli/message_names.ts";
-import { FakeStreams } from "../../core/cli/fake_streams.ts";
+import { FakeStreams } from "../../cli/fake_streams.ts";
 
 Deno.test("the first message that a sentence names is explained", () => {
   const sentence = "process 0 delivered 12:7 before 1:1, but process 1 delivered 1:1 first";

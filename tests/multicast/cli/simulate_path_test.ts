@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PATH_BUGS } from "../../../src/multicast/simulator/path_bugs.ts";
 import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
-import { inFolder } from "../../core/cli/reports.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 const PATH = new SimulateCommand("simulate", "path");

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
-import { assertRefused, RunningProcess } from "../../core/cli/processes.ts";
-import { inFolder } from "../../core/cli/reports.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { assertRefused, RunningProcess } from "../../cli/processes.ts";
+import { inFolder } from "../../cli/reports.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { ioTest } from "../../permissions.ts";
 

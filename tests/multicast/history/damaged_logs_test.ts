@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Run } from "../../../src/core/history/run.ts";
-import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
+import type { Run } from "../../../src/history/run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { REPORTED_PROPERTIES } from "../../../src/report/run_event.ts";
 import { effort } from "../../effort.ts";
 import { describeSample, happenings } from "../checkers/random_runs.ts";

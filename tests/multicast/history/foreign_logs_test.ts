@@ -4,8 +4,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Run } from "../../../src/core/history/run.ts";
-import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
+import type { Run } from "../../../src/history/run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { effort } from "../../effort.ts";
 import { happenings } from "../checkers/random_runs.ts";
 import { actionsOf, runOf } from "../checkers/script.ts";

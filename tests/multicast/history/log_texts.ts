@@ -4,12 +4,12 @@
  * @module
  */
 
-import { formatJournal } from "../../../src/core/history/json_lines.ts";
-import { parseLog } from "../../../src/core/history/parse_log.ts";
-import { ProcessKeys } from "../../../src/core/history/process_keys.ts";
-import type { Run } from "../../../src/core/history/run.ts";
+import { formatJournal } from "../../../src/history/json_lines.ts";
+import { parseLog } from "../../../src/history/parse_log.ts";
+import { ProcessKeys } from "../../../src/history/process_keys.ts";
+import type { Run } from "../../../src/history/run.ts";
 import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_folder.ts";
-import { findRuns } from "../../../src/multicast/history/logged_run.ts";
+import { findRuns } from "../../../src/multicast/history/find_runs.ts";
 
 /** The texts of files, by name. */
 export type LogTexts = ReadonlyMap<string, string>;

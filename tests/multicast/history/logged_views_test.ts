@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { formatJournal } from "../../../src/core/history/json_lines.ts";
-import { formatRunFacts, type Run } from "../../../src/core/history/run.ts";
-import { checkRun } from "../../../src/multicast/checkers/judge.ts";
-import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
+import { formatJournal } from "../../../src/history/json_lines.ts";
+import { formatRunFacts, type Run } from "../../../src/history/run.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { effort } from "../../effort.ts";
 import { runOfHistory, viewHistories } from "../checkers/view_runs.ts";
 import { readTexts } from "./log_texts.ts";

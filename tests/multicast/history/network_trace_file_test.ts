@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MAX_FLIGHTS, type NetworkTrace } from "../../../src/core/history/network_trace.ts";
+import { MAX_FLIGHTS, type NetworkTrace } from "../../../src/history/network_trace.ts";
 import {
   formatNetworkTrace,
   readNetworkTrace,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { readTexts } from "./log_texts.ts";
 
 /** Format 1, as `lab --peers 2 --messages 2 --out` of b6ae84b wrote it. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
-import { ViewSyncGroup } from "../../../src/multicast/protocol/views/lasting_group.ts";
+import { ViewSyncGroup } from "../../../src/multicast/protocol/views/view_sync_group.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
 

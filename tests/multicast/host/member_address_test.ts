@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Address, readAddress } from "../../../src/core/protocol/address.ts";
+import { type Address, readAddress } from "../../../src/base/address.ts";
 import {
   type AddressOptions,
   advertisedAddress,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Journal } from "../../../src/core/history/journal.ts";
-import type { RunFacts } from "../../../src/core/history/run.ts";
+import { Journal } from "../../../src/history/journal.ts";
+import type { RunFacts } from "../../../src/history/run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import {
   beginRun,

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { Frame, FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
-import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import {
   type Fate,

@@ -13,7 +13,7 @@ import {
 } from "../../../src/multicast/protocol/frame.ts";
 import { GroupProcess } from "../../../src/multicast/protocol/group_process.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
-import type { Order, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Order, ProcessId } from "../../../src/base/process.ts";
 import {
   bestEffortFrame,
   dataFrame,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Frame, FrameKind } from "../../../src/multicast/protocol/frame.ts";
-import { ORDERS, type ProcessId } from "../../../src/core/protocol/process.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { ORDERS, type ProcessId } from "../../../src/base/process.ts";
+import { Random } from "../../../src/base/random.ts";
 import {
   deliveries,
   type Fate,

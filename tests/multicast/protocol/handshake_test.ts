@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Frame, FrameFlag, FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import { Handshake } from "../../../src/multicast/protocol/handshake.ts";
-import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 
 /** A hello in flight. */
 interface Hello {

@@ -11,14 +11,14 @@
 
 import assert from "node:assert/strict";
 import { FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
-import { HoldbackQueue } from "../../../src/multicast/protocol/holdback_queue.ts";
-import { AckMatrix } from "../../../src/multicast/protocol/knowledge.ts";
-import { LamportClock } from "../../../src/multicast/protocol/logical_clocks.ts";
+import { HoldbackQueue } from "../../../src/multicast/protocol/ordering/holdback_queue.ts";
+import { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
+import { LamportClock } from "../../../src/multicast/protocol/ordering/logical_clocks.ts";
 import { LamportOrdering } from "../../../src/multicast/protocol/ordering/lamport.ts";
 import type { SegmentSink } from "../../../src/multicast/protocol/ordering/ordering.ts";
-import type { ProcessId } from "../../../src/core/protocol/process.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
-import { ReliableMulticast } from "../../../src/multicast/protocol/links/reliable_multicast.ts";
+import type { ProcessId } from "../../../src/base/process.ts";
+import { Random } from "../../../src/base/random.ts";
+import { ReliableMulticast } from "../../../src/multicast/protocol/transport/reliable_multicast.ts";
 import { SpaceTime, type SpaceTimeEvent } from "./space_time.ts";
 import { deliveries, faulty, peek, readyGroup, runLoad, VirtualGroup } from "./virtual_group.ts";
 

@@ -6,8 +6,8 @@
  */
 
 import { Buffer } from "node:buffer";
-import { Journal } from "../../../src/core/history/journal.ts";
-import type { Millis, Order, ProcessId } from "../../../src/core/protocol/process.ts";
+import { Journal } from "../../../src/history/journal.ts";
+import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
 import {
   type GroupOptions,
   type GroupParts,

@@ -5,8 +5,8 @@
  * @module
  */
 
-import type { Journal } from "../../../src/core/history/journal.ts";
-import type { ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Journal } from "../../../src/history/journal.ts";
+import type { ProcessId } from "../../../src/base/process.ts";
 import { actionsOf } from "../checkers/script.ts";
 
 /** The sending or the receipt of a message. */

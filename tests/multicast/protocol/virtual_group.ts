@@ -4,11 +4,11 @@
  */
 
 import assert from "node:assert/strict";
-import type { Run } from "../../../src/core/history/run.ts";
-import { DueQueue } from "../../../src/core/protocol/due_queue.ts";
-import type { Millis, Order, ProcessId } from "../../../src/core/protocol/process.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
-import { checkRun, promised } from "../../../src/multicast/checkers/judge.ts";
+import type { Run } from "../../../src/history/run.ts";
+import { DueQueue } from "../../../src/base/due_queue.ts";
+import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
+import { Random } from "../../../src/base/random.ts";
+import { checkRun, promised } from "../../../src/multicast/checkers/check_run.ts";
 import { Frame } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { type MemberWorld, RecordedMember } from "./recorded_member.ts";

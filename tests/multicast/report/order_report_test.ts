@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Journal } from "../../../src/core/history/journal.ts";
-import type { Flight, NetworkTrace } from "../../../src/core/history/network_trace.ts";
-import type { Run } from "../../../src/core/history/run.ts";
+import { Journal } from "../../../src/history/journal.ts";
+import type { Flight, NetworkTrace } from "../../../src/history/network_trace.ts";
+import type { Run } from "../../../src/history/run.ts";
 import {
   EVENTS_MAX,
   orderReport,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Run } from "../../../src/core/history/run.ts";
+import type { Run } from "../../../src/history/run.ts";
 import {
   exportShiviz,
   SHIVIZ_EVENTS_MAX,

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import type { Member } from "./member.ts";
 import type { Datagram, World } from "./world.ts";
 

@@ -24,7 +24,7 @@
  * been sorted in the end).
  */
 
-import { ORDERS } from "../../../src/core/protocol/process.ts";
+import { ORDERS } from "../../../src/base/process.ts";
 import { type Frame, FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import type { GroupSettings } from "../protocol/recorded_member.ts";

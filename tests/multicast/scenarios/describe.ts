@@ -1,9 +1,9 @@
 /** Formats datagrams, messages and verdicts for transcripts. */
 
-import { checkRun } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { type Outcome, PROPERTIES } from "../../../src/multicast/checkers/verdict.ts";
-import { Journal } from "../../../src/core/history/journal.ts";
-import type { Run } from "../../../src/core/history/run.ts";
+import { Journal } from "../../../src/history/journal.ts";
+import type { Run } from "../../../src/history/run.ts";
 import { actionsOf } from "../checkers/script.ts";
 import {
   Frame,
@@ -13,7 +13,7 @@ import {
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import { positionsOf } from "../protocol/ordering/lone_process.ts";
-import type { Millis, Order, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
 import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import type { GroupSettings } from "../protocol/recorded_member.ts";
 

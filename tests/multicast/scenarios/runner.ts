@@ -16,7 +16,7 @@
  */
 
 import { diff } from "node:util";
-import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/check_run.ts";
 import type { World } from "./world.ts";
 import { Interpreter } from "./commands.ts";
 import { type Block, formatTranscript, parseTranscript } from "./transcript.ts";

@@ -5,9 +5,9 @@
  * `tick` and `run`.
  */
 
-import type { Run } from "../../../src/core/history/run.ts";
-import { assert } from "../../../src/core/protocol/assert.ts";
-import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Run } from "../../../src/history/run.ts";
+import { assert } from "../../../src/base/assert.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import { describeDatagram } from "./describe.ts";
 import type { GroupSettings, MemberWorld } from "../protocol/recorded_member.ts";
 import { Member } from "./member.ts";

@@ -4,10 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { checkRun } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { PROPERTIES, type Property } from "../../../src/multicast/checkers/verdict.ts";
-import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
-import { type Order, ORDERS } from "../../../src/core/protocol/process.ts";
+import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
+import { type Order, ORDERS } from "../../../src/base/process.ts";
 import {
   addFaultCounts,
   type FaultCounts,

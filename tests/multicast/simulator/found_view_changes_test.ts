@@ -3,11 +3,11 @@
  */
 
 import assert from "node:assert/strict";
-import { parseOptions } from "../../../src/core/cli/parse_options.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
 import { command } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
-import { Yielder } from "../../../src/simulation/cli/turns.ts";
+import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { ioTest } from "../../permissions.ts";
 
 const REGRESSIONS: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** Firewalls, hosts, one-way faults, moves and ballot faults, each in isolation. */
 
 import assert from "node:assert/strict";
-import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
+import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type {
   OrderSimulationOptions,

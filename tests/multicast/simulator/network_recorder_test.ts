@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { type Flight, FLIGHT_FATES } from "../../../src/core/history/network_trace.ts";
+import { type Flight, FLIGHT_FATES } from "../../../src/history/network_trace.ts";
 import {
   Frame,
   FrameKind,
   POSITION_BYTES,
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
-import { type Millis, type Order, ORDERS } from "../../../src/core/protocol/process.ts";
+import { type Millis, type Order, ORDERS } from "../../../src/base/process.ts";
 import { type FaultCounts, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import type { Fault } from "../../../src/simulation/simulator/fault_schedule.ts";
 import type {
@@ -29,7 +29,7 @@ import { simulateOrder } from "../../../src/multicast/simulator/order_simulation
 import { SIMULATED_RUN } from "../../../src/multicast/simulator/simulated_process.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { withOverrides } from "../../../src/simulation/simulator/with_overrides.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { CALM, comparableResult } from "./runs.ts";

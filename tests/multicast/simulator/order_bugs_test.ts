@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { promised } from "../../../src/multicast/checkers/judge.ts";
-import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
+import { promised } from "../../../src/multicast/checkers/check_run.ts";
+import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { type Bug, ORDER_BUGS, withParts } from "../../../src/multicast/simulator/order_bugs.ts";
 import { SortAtEndOrdering } from "../../../src/multicast/simulator/buggy_orderings.ts";
 import {

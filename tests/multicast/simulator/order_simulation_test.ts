@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ORDERS } from "../../../src/core/protocol/process.ts";
+import { ORDERS } from "../../../src/base/process.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import {
   DEFAULT_CHANGES,
@@ -11,7 +11,7 @@ import {
   simulateOrder,
 } from "../../../src/multicast/simulator/order_simulation.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
+import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { CALM, comparableResult } from "./runs.ts";
 import { effort } from "../../effort.ts";

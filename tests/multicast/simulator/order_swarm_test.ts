@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ORDERS } from "../../../src/core/protocol/process.ts";
+import { ORDERS } from "../../../src/base/process.ts";
 import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 import { GROUP_LIMITS } from "../../../src/multicast/protocol/limits.ts";
 import { AIMS } from "../../../src/multicast/simulator/aims.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_measures.ts";
-import { FlowMeter } from "../../../src/multicast/simulator/path_meter.ts";
+import { FlowMeter } from "../../../src/multicast/simulator/flow_meter.ts";
 import {
   CROSS_TRAFFIC_KINDS,
   type PathOptions,

@@ -5,7 +5,7 @@ import {
   decodeControlRequest,
   MAX_LOG_EVENTS,
 } from "../../../src/multicast/wire/control_messages.ts";
-import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/core/wire/framing.ts";
+import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
 import { assertWrong, travel } from "./messages.ts";
 import {
   digest,

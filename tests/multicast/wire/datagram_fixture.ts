@@ -17,10 +17,10 @@ import {
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import { positionCount, processAt } from "../../../src/multicast/protocol/positions.ts";
-import type { ProcessId } from "../../../src/core/protocol/process.ts";
+import type { ProcessId } from "../../../src/base/process.ts";
 import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
-import { Float, type Value } from "../../core/wire/any_msgpack.ts";
+import { Float, type Value } from "../../codec/any_msgpack.ts";
 
 /** The run of all datagrams here, of 48 bits. */
 export const RUN = 0x1234_5678_9abc;

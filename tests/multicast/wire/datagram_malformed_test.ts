@@ -8,8 +8,8 @@ import {
   MAX_TIME,
 } from "../../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
-import { ORDERS } from "../../../src/core/protocol/process.ts";
-import { Float, Raw, type Value, writeMsgpack } from "../../core/wire/any_msgpack.ts";
+import { ORDERS } from "../../../src/base/process.ts";
+import { Float, Raw, type Value, writeMsgpack } from "../../codec/any_msgpack.ts";
 import {
   bestEffortFrame,
   dataFrame,

@@ -14,8 +14,8 @@ import {
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
-import { type Value, widest, writeMsgpack } from "../../core/wire/any_msgpack.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
+import { type Value, widest, writeMsgpack } from "../../codec/any_msgpack.ts";
 import {
   bestEffortFrame,
   dataFrame,
@@ -30,7 +30,7 @@ import {
   stopPayload,
   text,
 } from "./datagram_fixture.ts";
-import { MAX_DATAGRAM_BYTES } from "../../../src/core/wire/tuples.ts";
+import { MAX_DATAGRAM_BYTES } from "../../../src/codec/tuples.ts";
 
 /** A reader for an order that has order segments. */
 const ORDERED = { highestKind: SegmentKind.order };

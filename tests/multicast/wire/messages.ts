@@ -5,8 +5,8 @@
  */
 
 import assert from "node:assert/strict";
-import { encodeFrame } from "../../../src/core/wire/framing.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { encodeFrame } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 
 /** A message as it arrives. */
 export function travel(message: unknown): unknown {

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { checkPersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
+import { checkPersistent } from "../../../src/persistent/checkers/check_persistent.ts";
 import type { PersistentViolation } from "../../../src/persistent/checkers/verdict.ts";
 import type { PersistentEvent } from "../../../src/persistent/history/persistent_history.ts";
 

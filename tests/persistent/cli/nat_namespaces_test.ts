@@ -1,9 +1,9 @@
 /** A laptop behind a real NAT router, and a coordinator outside. */
 
 import assert from "node:assert/strict";
-import { NamedMachines } from "../../core/cli/named_machines.ts";
-import { type Machine, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
-import type { RunningProcess } from "../../core/cli/processes.ts";
+import { NamedMachines } from "../../cli/named_machines.ts";
+import { type Machine, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import type { RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, runCommands } from "./persistent_group.ts";
 

@@ -5,7 +5,7 @@ import {
   parseCoordinatorConfig,
   parseParticipantConfig,
 } from "../../../src/persistent/cli/persistent_config.ts";
-import { inFolder } from "../../core/cli/reports.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The same settings as people write them. */

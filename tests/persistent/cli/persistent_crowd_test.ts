@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
+import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import { PersistentGroup, runCommands } from "./persistent_group.ts";
 import { Receiver } from "../host/receiver.ts";
 import { ioTest } from "../../permissions.ts";

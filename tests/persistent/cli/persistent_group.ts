@@ -5,16 +5,16 @@
 
 import assert from "node:assert/strict";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
-import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
+import { type Address, formatAddress } from "../../../src/base/address.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
-import { Authenticator } from "../../../src/core/host/door.ts";
-import { readSecretFile } from "../../../src/core/host/secret_file.ts";
+import { Authenticator } from "../../../src/net/authenticator.ts";
+import { readSecretFile } from "../../../src/net/secret_file.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
-import { type PrintedEvent, type Program, RunningProcess } from "../../core/cli/processes.ts";
-import { ask, Programs } from "../../core/cli/nodes.ts";
-import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { type PrintedEvent, type Program, RunningProcess } from "../../cli/processes.ts";
+import { ask, Programs } from "../../cli/nodes.ts";
+import { runHere, startHere } from "../../cli/run_here.ts";
 
 /** A line of a participant's log. */
 export interface LoggedMessage {

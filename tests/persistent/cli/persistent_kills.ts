@@ -6,11 +6,11 @@
 
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
-import { pause } from "../../../src/core/host/pause.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { RequestStream } from "../../../src/participant/host/request_stream.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { Random } from "../../../src/base/random.ts";
 import { PersistentGroup } from "./persistent_group.ts";
-import type { RunningProcess } from "../../core/cli/processes.ts";
+import type { RunningProcess } from "../../cli/processes.ts";
 
 const IDS = ["a", "b", "c"] as const;
 

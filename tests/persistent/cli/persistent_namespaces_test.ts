@@ -4,9 +4,9 @@
  */
 
 import assert from "node:assert/strict";
-import { NamedMachines } from "../../core/cli/named_machines.ts";
-import { type Machine, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
-import { Program, type RunningProcess } from "../../core/cli/processes.ts";
+import { NamedMachines } from "../../cli/named_machines.ts";
+import { type Machine, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import { Program, type RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 import { NATS_SERVER } from "../nats_cluster.ts";
 import { got, runCommands } from "./persistent_group.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { Program } from "../../core/cli/processes.ts";
-import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "../../core/wire/sealing/noise_vectors.ts";
+import { Program } from "../../cli/processes.ts";
+import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "../../codec/encryption/noise_vectors.ts";
 import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 

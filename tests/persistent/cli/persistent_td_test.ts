@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
+import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import {
   type LoggedMessage,

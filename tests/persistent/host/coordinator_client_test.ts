@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
+import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
-import { externalHosts } from "../../../src/core/host/own_addresses.ts";
-import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
+import { externalHosts } from "../../../src/net/own_addresses.ts";
+import { type Address, formatAddress } from "../../../src/base/address.ts";
 import { freePort } from "../../free_ports.ts";
 import { PersistentGroup } from "../cli/persistent_group.ts";
-import { type Answerer, FakeCoordinator, ok, SILENCE } from "./fake_coordinator.ts";
+import {
+  type Answerer,
+  FakeCoordinator,
+  ok,
+  SILENCE,
+} from "../../participant/host/fake_coordinator.ts";
 import { ioTest } from "../../permissions.ts";
 
 const BUSY: Answerer = (request, number) => number === 1 ? null : ok(request, number);

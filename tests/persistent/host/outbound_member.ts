@@ -5,9 +5,9 @@
  */
 
 import assert from "node:assert/strict";
-import { connectTcp } from "../../../src/core/host/tcp_client.ts";
-import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
-import type { Address } from "../../../src/core/protocol/address.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
+import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
+import type { Address } from "../../../src/base/address.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import {
   decodeDeliveryMessage,

@@ -6,9 +6,9 @@
  */
 
 import assert from "node:assert/strict";
-import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
-import { TcpServer } from "../../../src/core/host/tcp_server.ts";
-import type { Address } from "../../../src/core/protocol/address.ts";
+import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
+import { TcpServer } from "../../../src/net/tcp_server.ts";
+import type { Address } from "../../../src/base/address.ts";
 import {
   CoordinatorClient,
   newRequestId,

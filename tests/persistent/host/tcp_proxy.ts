@@ -5,7 +5,7 @@
  */
 
 import { connect, createServer, type Server, type Socket } from "node:net";
-import type { Address } from "../../../src/core/protocol/address.ts";
+import type { Address } from "../../../src/base/address.ts";
 
 /** Passes connections on to a target. */
 export class TcpProxy implements Disposable {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { AnswerIndex } from "../../../src/persistent/protocol/answer_index.ts";
 
 Deno.test("an index finds the latest answers, and none that were truncated", () => {

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { setAheadMs } from "../../../src/persistent/host/machine_time.ts";
+import { setAheadMs } from "../../../src/coordinator/host/machine_clock.ts";
 import { CoordinatorHost } from "./coordinator_host.ts";
 
 const TD_MS = 60_000;

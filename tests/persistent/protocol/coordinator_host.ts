@@ -14,7 +14,7 @@ import type {
   Request,
 } from "../../../src/persistent/protocol/messages.ts";
 import type { Timeline } from "../../../src/persistent/protocol/store_history.ts";
-import type { Address } from "../../../src/core/protocol/address.ts";
+import type { Address } from "../../../src/base/address.ts";
 
 /** A request without what the host fills in. */
 export type Ask = {

@@ -7,7 +7,7 @@ import {
   persistentReport,
   TERM_DESCRIPTIONS,
 } from "../../../src/persistent/report/persistent_report.ts";
-import { persistentSteps } from "../../../src/persistent/report/model/steps/persistent_steps.ts";
+import { persistentSteps } from "../../../src/persistent/report/model/persistent_steps.ts";
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [] } as const;
 

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
 import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
-import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/coverage.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import {
   NO_PERSISTENT_FAULTS,

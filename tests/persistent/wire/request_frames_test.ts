@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeFrame } from "../../../src/core/wire/framing.ts";
-import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { encodeFrame } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { decodeCoordinatorRequest } from "../../../src/persistent/wire/persistent_messages.ts";
 import { MsendReader, ReplyFrames } from "../../../src/persistent/wire/request_frames.ts";
 import { effort } from "../../effort.ts";

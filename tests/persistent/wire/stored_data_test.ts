@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { encodeValue } from "../../../src/core/wire/msgpack.ts";
+import { encodeValue } from "../../../src/codec/msgpack.ts";
 import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import {
   decodeAnswers,

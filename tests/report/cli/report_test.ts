@@ -4,10 +4,10 @@ import { parse } from "@optique/core/parser";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
 import type { OrderReport } from "../../../src/report/report_data.ts";
 import { readShiviz } from "../../multicast/report/shiviz_reader.ts";
-import { Group } from "../../multicast/cli/group.ts";
-import { assertRefused, runsOf, runToEnd } from "../../core/cli/processes.ts";
-import { inFolder, readReport } from "../../core/cli/reports.ts";
-import { refuses, runHere } from "../../core/cli/run_here.ts";
+import { Group } from "../../compare/cli/group.ts";
+import { assertRefused, runsOf, runToEnd } from "../../cli/processes.ts";
+import { inFolder, readReport } from "../../cli/reports.ts";
+import { refuses, runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A quick lab run whose processes disagree if there is no order. */

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { readNetworkTrace } from "../../../src/multicast/history/network_trace_file.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import { firstViolation } from "../../../src/report/judged_properties.ts";
+import { firstViolation } from "../../../src/report/checked_properties.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { openingViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
 import { only, SimulateCommand } from "../../app/cli/simulations.ts";
-import { inFolder, readReport } from "../../core/cli/reports.ts";
+import { inFolder, readReport } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { clocksAgree, orderAxis, timeAxis, upperBound } from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { columnsOf, randomColumns } from "./columns.ts";

@@ -1,6 +1,6 @@
 /** Events for tests, written by hand or generated at random. */
 
-import type { Random } from "../../../src/core/protocol/random.ts";
+import type { Random } from "../../../src/base/random.ts";
 import {
   DELIVER,
   type EventColumns,

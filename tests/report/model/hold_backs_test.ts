@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { orderAxis, timeAxis } from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { endOfWait, holdBacks, queueLengths } from "../../../src/report/model/hold_backs.ts";

@@ -13,7 +13,7 @@ import {
 } from "../../../src/report/model/lanes/lane_items.ts";
 import { barLabels, LETTER_PX, ruleLabels } from "../../../src/report/model/lanes/lane_labels.ts";
 import { formatPercent } from "../../../src/report/model/formats.ts";
-import { WindowBounds } from "../../../src/report/model/lanes/window_frame.ts";
+import { WindowBounds } from "../../../src/report/model/lanes/window_bounds.ts";
 
 const FRAME = new WindowBounds(1000);
 

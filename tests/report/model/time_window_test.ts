@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { NetworkTrace } from "../../../src/core/history/network_trace.ts";
+import type { NetworkTrace } from "../../../src/history/network_trace.ts";
 import type { EventColumns } from "../../../src/report/event_columns.ts";
 import { NONE } from "../../../src/report/model/event_index.ts";
 import { createScene, filterScene, type Scene } from "../../../src/report/model/scene.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Flight, NetworkTrace, TracedFault } from "../../../src/core/history/network_trace.ts";
+import type { Flight, NetworkTrace, TracedFault } from "../../../src/history/network_trace.ts";
 import { orderAxis } from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {

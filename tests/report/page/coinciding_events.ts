@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { checkRun } from "../../../src/multicast/checkers/judge.ts";
-import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";

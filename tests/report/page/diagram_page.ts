@@ -6,10 +6,10 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { checkRun } from "../../../src/multicast/checkers/judge.ts";
-import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
-import type { Order } from "../../../src/core/protocol/process.ts";
+import type { Order } from "../../../src/base/process.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { openingViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";

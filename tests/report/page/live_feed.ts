@@ -1,6 +1,6 @@
 /** A live page that tests feed directly, without a run. */
 
-import { LiveServer } from "../../../src/multicast/host/live_server.ts";
+import { LiveServer } from "../../../src/compare/host/live_server.ts";
 import { htmlLive } from "../../../src/report/html_report.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import { REPORTED_PROPERTIES, type RunEvent } from "../../../src/report/run_event.ts";

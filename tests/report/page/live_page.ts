@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { RunningProcess } from "../../core/cli/processes.ts";
+import { RunningProcess } from "../../cli/processes.ts";
 import { browserTest } from "./browser.ts";
 import { finishedRun, LivePage } from "./live_feed.ts";
 

@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
-import type { RunPath } from "../../../src/core/protocol/path_state.ts";
+import type { RunPath } from "../../../src/base/path_state.ts";
 import { unpackMatrix } from "../../../src/report/packed_log.ts";
 import { MatrixGeometry } from "../../../src/report/page/matrix/matrix_geometry.ts";
 import type { ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
@@ -18,7 +18,7 @@ import "./diagram_page.ts";
 import "./group_page.ts";
 import "./live_page.ts";
 import "./simulated_page.ts";
-import "./trial_page.ts";
+import "./tester_page.ts";
 import { simulatedReport } from "./simulated_report.ts";
 
 const report = await simulatedReport({

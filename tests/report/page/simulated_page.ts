@@ -9,7 +9,7 @@ import type { PersistentReport } from "../../../src/persistent/report/persistent
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { reportData } from "../../../src/simulation/cli/simulation_document.ts";
+import { reportData } from "../../../src/simulation/cli/simulation_report.ts";
 import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { EpidemicTrials } from "../../../src/gossip/simulator/epidemic_trials.ts";

@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { SimulateCommand } from "../../app/cli/simulations.ts";
-import { inFolder } from "../../core/cli/reports.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
-import { hypergeometricTail } from "../../../src/simulation/cli/chance.ts";
+import { Random } from "../../../src/base/random.ts";
+import { hypergeometricTail } from "../../../src/simulation/cli/hypergeometric.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
 import { CostTally } from "../../../src/simulation/cli/cost_tally.ts";
 

@@ -7,7 +7,7 @@ import {
   TRACE_PREFIX,
   writeRun,
 } from "../../../src/simulation/host/trace_file.ts";
-import { inFolder } from "../../core/cli/reports.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A file of format 1. All later versions must read it, so it may not be changed. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { type Faults, NO_FAULTS, noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import {
   type SimulatedLinks,

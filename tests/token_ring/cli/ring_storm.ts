@@ -5,9 +5,9 @@
 
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import { pause } from "../../../src/core/host/pause.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
-import type { RunningProcess } from "../../core/cli/processes.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { Random } from "../../../src/base/random.ts";
+import type { RunningProcess } from "../../cli/processes.ts";
 import { Ring } from "./rings.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];

@@ -1,14 +1,9 @@
 /** A token ring for tests. */
 
 import assert from "node:assert/strict";
-import { Nodes } from "../../core/cli/nodes.ts";
-import {
-  type Ending,
-  type Program,
-  type RunningProcess,
-  runToEnd,
-} from "../../core/cli/processes.ts";
-import { runHere } from "../../core/cli/run_here.ts";
+import { Nodes } from "../../cli/nodes.ts";
+import { type Ending, type Program, type RunningProcess, runToEnd } from "../../cli/processes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The default lease in tests, longer than any stall of a busy machine. */

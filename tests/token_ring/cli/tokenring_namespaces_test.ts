@@ -4,9 +4,9 @@
  */
 
 import assert from "node:assert/strict";
-import { NamedMachines } from "../../core/cli/named_machines.ts";
-import { whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
-import type { RunningProcess } from "../../core/cli/processes.ts";
+import { NamedMachines } from "../../cli/named_machines.ts";
+import { whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import type { RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 import { inRing } from "./rings.ts";
 

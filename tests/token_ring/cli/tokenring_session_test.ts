@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { LockHandle, LockListener } from "../../../src/token_ring/host/ring_lock.ts";
-import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { describeNoQuorum, TokenringOutput } from "../../../src/token_ring/cli/tokenring_output.ts";
 import { TokenringSession } from "../../../src/token_ring/cli/tokenring_session.ts";
 import {
@@ -8,7 +8,7 @@ import {
   RING_COMMANDS,
   RING_STATES,
 } from "../../../src/token_ring/cli/tokenring_states.ts";
-import { FakeStreams } from "../../core/cli/fake_streams.ts";
+import { FakeStreams } from "../../cli/fake_streams.ts";
 
 const STATUS = {
   node: "a",

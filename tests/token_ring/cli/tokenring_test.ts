@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { assertBadMachines } from "../../core/cli/bad_machines.ts";
-import { assertRefused, type Program, RunningProcess } from "../../core/cli/processes.ts";
+import { assertBadMachines } from "../../cli/bad_machines.ts";
+import { assertRefused, type Program, RunningProcess } from "../../cli/processes.ts";
 import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE } from "./rings.ts";
-import { ask } from "../../core/cli/nodes.ts";
-import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { ask } from "../../cli/nodes.ts";
+import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest(

@@ -3,7 +3,7 @@
  * {@linkcode Plan} in JSON. It prints its events as JSON lines, and exits with the command's code.
  */
 
-import { CommandError } from "../../../src/core/host/find_command.ts";
+import { CommandError } from "../../../src/os/find_command.ts";
 import { GuardedCommand } from "../../../src/token_ring/host/guard/guarded_command.ts";
 
 /** What to run, and how long. */

@@ -6,7 +6,7 @@ import {
   type RingEvent,
   RingNode,
 } from "../../../src/token_ring/host/ring_node.ts";
-import { connectTcp } from "../../../src/core/host/tcp_client.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
 import { identifyRing, type RingMachine } from "../../../src/token_ring/host/ring_machines.ts";

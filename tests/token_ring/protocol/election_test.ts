@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
 import { Campaign, Election } from "../../../src/token_ring/protocol/election.ts";
 import {

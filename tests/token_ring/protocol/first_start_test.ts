@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Random } from "../../../src/core/protocol/random.ts";
+import { Random } from "../../../src/base/random.ts";
 import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import type { TokenRingOptions } from "../../../src/token_ring/protocol/ring_options.ts";
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { ProcessId } from "../../../src/core/protocol/process.ts";
+import type { ProcessId } from "../../../src/base/process.ts";
 import type { RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { effort } from "../../effort.ts";
 import { assertServed, epochsOf, hold, LEASE_MS, REPAIR_MS, startedRing } from "./started_ring.ts";

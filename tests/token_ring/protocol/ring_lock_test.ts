@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ProcessId } from "../../../src/core/protocol/process.ts";
+import type { ProcessId } from "../../../src/base/process.ts";
 import { fencingNumber, GRANTS_PER_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
 import { safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ProcessId } from "../../../src/core/protocol/process.ts";
+import type { ProcessId } from "../../../src/base/process.ts";
 import { assertServed, epochsOf, hold, REPAIR_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 

@@ -1,6 +1,6 @@
 /** Helpers for tests of whole rings. */
 
-import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import type { LockRequest } from "../../../src/token_ring/protocol/outbox.ts";
 import { VirtualRing, type VirtualRingOptions } from "./virtual_ring.ts";
 

@@ -13,8 +13,8 @@
  */
 
 import assert from "node:assert/strict";
-import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
-import { Random } from "../../../src/core/protocol/random.ts";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
+import { Random } from "../../../src/base/random.ts";
 import type {
   RingMessage,
   RingView,
@@ -24,7 +24,7 @@ import type {
 import type { LockRequest, TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
 import { RING_RULES, type RingRules } from "../../../src/token_ring/protocol/ring_options.ts";
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
-import { deepCopy, VirtualProcess, VirtualWorld } from "../../core/protocol/virtual_world.ts";
+import { deepCopy, VirtualProcess, VirtualWorld } from "../../base/virtual_world.ts";
 
 /** Returns the delays of a datagram's copies; empty if it is lost. */
 export type Fate = (from: ProcessId, to: ProcessId, message: RingMessage) => readonly Millis[];

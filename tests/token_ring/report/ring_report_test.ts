@@ -9,7 +9,7 @@ import {
   ringReport,
   type RingReportInput,
 } from "../../../src/token_ring/report/ring_report.ts";
-import { ringSteps } from "../../../src/token_ring/report/model/steps/ring_steps.ts";
+import { ringSteps } from "../../../src/token_ring/report/model/ring_steps.ts";
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [["hops", 3]] } as const;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
+import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import {
   decodeRingReply,
   decodeRingRequest,

@@ -8,7 +8,7 @@ import {
 } from "../../../src/token_ring/protocol/messages.ts";
 import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
-import { encodeValue } from "../../../src/core/wire/msgpack.ts";
+import { encodeValue } from "../../../src/codec/msgpack.ts";
 import {
   MAX_INCARNATION,
   MAX_WAIT_MS,
@@ -16,7 +16,7 @@ import {
   type RingDecodeResult,
 } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { GROUP, RING_MESSAGES, SIZE } from "./ring_fixture.ts";
-import { testMessageReader, withElements } from "../../core/wire/message_reader_tests.ts";
+import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
 
 const SENDER = new RingDatagrams({ group: GROUP, self: 0, size: SIZE });
 const RECEIVER = new RingDatagrams({ group: GROUP, self: 2, size: SIZE });

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
+import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 
 export const title = "Faults: how to inject them";
 

@@ -4,9 +4,9 @@
  * @module
  */
 
-import { promised } from "../../../multicast/checkers/judge.ts";
-import { ORDERS } from "../../../core/protocol/process.ts";
-import { examples, heading, items, papers, paragraph } from "../../../core/cli/topics/topic.ts";
+import { promised } from "../../../multicast/checkers/check_run.ts";
+import { ORDERS } from "../../../base/process.ts";
+import { examples, heading, items, papers, paragraph } from "../../../cli/topics/topic.ts";
 
 export const title = "Orders: what each guarantees, what it costs, and what it doesn't guarantee";
 

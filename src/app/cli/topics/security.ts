@@ -18,7 +18,7 @@ import {
   MAX_RUMOR_BYTES,
   MAX_TEXT_BYTES,
 } from "../../host/help_limits.ts";
-import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
+import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 
 export const title =
   "Security: how to secure a group, which ports are open, and what isn't protected";

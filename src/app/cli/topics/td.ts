@@ -5,8 +5,8 @@
  */
 
 import { HEARTBEAT_TIMEOUT_MS, MAX_PARTICIPANTS, MAX_TEXT_BYTES } from "../../host/help_limits.ts";
-import { formatDuration } from "../../../core/host/parse_quantity.ts";
-import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
+import { formatDuration } from "../../../os/parse_quantity.ts";
+import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 
 export const title = "td, the persistence threshold: what a participant gets after being offline";
 

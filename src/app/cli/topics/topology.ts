@@ -4,9 +4,9 @@
  * @module
  */
 
-import { formatLinkSpec } from "../../../core/host/links/link_spec.ts";
-import { examples, heading, items, lines, paragraph } from "../../../core/cli/topics/topic.ts";
-import { AWS_2020, LAN } from "../../../core/host/links/topologies.ts";
+import { formatLinkSpec } from "../../../net/emulation/link_spec.ts";
+import { examples, heading, items, lines, paragraph } from "../../../cli/topics/topic.ts";
+import { AWS_2020, LAN } from "../../../net/emulation/topologies.ts";
 
 export const title = "Topologies: where processes are, and the links between them";
 

@@ -15,7 +15,7 @@ import { matrixSection } from "../../../report/page/matrix/matrix_section.ts";
 import { withOrderTabs } from "../../../report/page/order_tabs.ts";
 import { persistentSection } from "../../../persistent/report/page/persistent_section.ts";
 import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
-import { TESTER_SECTIONS } from "../../../trial/report/page/trial_sections.ts";
+import { TESTER_SECTIONS } from "../../../tester/report/page/tester_sections.ts";
 import { type PageContext, type Section, Selection } from "../../../report/page/section.ts";
 import { summarySection } from "../../../report/page/summary_section.ts";
 import { themeButton } from "../../../report/page/theme.ts";

@@ -5,11 +5,11 @@
 
 import { formatCount } from "../../../report/model/formats.ts";
 import { type Child, h, sectionElement } from "../../../report/page/elements.ts";
-import { dataTable } from "../../../report/page/figure.ts";
+import { dataTable } from "../../../report/page/chart.ts";
 import type { Section } from "../../../report/page/section.ts";
 import type { EpidemicReport, EpidemicTable, GossipReport, Measurement } from "../gossip_report.ts";
-import { epidemicCharts } from "./simulated/course_figures.ts";
-import { swarmElements } from "./simulated/swarm_parts.ts";
+import { epidemicCharts } from "./epidemic_charts.ts";
+import { swarmElements } from "./swarm_elements.ts";
 
 export function epidemicElements({ nodes, tables, summary }: EpidemicReport): Child[] {
   return [

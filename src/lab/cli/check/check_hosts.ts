@@ -3,18 +3,18 @@
  * quickly before each run.
  */
 
-import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../core/cli/exit_codes.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../cli/exit_codes.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type NetworkProbeResult, probeNetwork } from "../../host/check/network_probes.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import { remotePath, verifyExecutable } from "../../host/remote_executable.ts";
-import { type RemoteExecutable, sshLauncher } from "../../host/remote_place.ts";
+import { type RemoteExecutable, sshLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { Executables } from "../hosts/executables.ts";
 import { HostFailures } from "../hosts/host_failures.ts";
 import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
-import { checkResources, findPortConflicts, hostNotes } from "./host_findings.ts";
+import { checkResources, findPortConflicts, hostNotes } from "./host_checks.ts";
 import { findFaults, listenPorts, requiredPaths } from "./network_faults.ts";
 
 /** The deployment on each host; null if the host has none. */

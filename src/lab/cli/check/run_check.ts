@@ -4,12 +4,12 @@
  * @module
  */
 
-import { EXIT_FAILURE } from "../../../core/cli/exit_codes.ts";
-import { catchSignals } from "../../../core/cli/signals.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
+import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
+import { catchSignals } from "../../../cli/signals.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { Executables } from "../hosts/executables.ts";
 import { printFailures } from "../hosts/host_failures.ts";
-import { resolveAliases } from "../hosts/host_names.ts";
+import { resolveAliases } from "../hosts/ssh_aliases.ts";
 import { readInventory } from "../hosts/inventory_file.ts";
 import { LabHosts } from "../hosts/lab_hosts.ts";
 import type { LabOptions } from "../lab_options.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { EXIT_FAILURE, UsageError } from "../../../core/cli/exit_codes.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
+import { EXIT_FAILURE, UsageError } from "../../../cli/exit_codes.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import { LabProcesses } from "../../host/lab_processes.ts";
 import { isThere } from "../../host/remote_executable.ts";

@@ -4,12 +4,12 @@
  * @module
  */
 
-import { EXIT_FAILURE } from "../../../core/cli/exit_codes.ts";
-import { TerminalSanitizer } from "../../../core/cli/quote.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
-import { commandLine } from "../../../core/host/shell_quote.ts";
-import { formatAddress } from "../../../core/protocol/address.ts";
-import { experimentArgs } from "../../../multicast/cli/experiment_words.ts";
+import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
+import { TerminalSanitizer } from "../../../cli/quote.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { commandLine } from "../../../os/shell_quote.ts";
+import { formatAddress } from "../../../base/address.ts";
+import { experimentArgs } from "../../../compare/cli/format_experiment.ts";
 import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
 import type { Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 
-import { EXIT_FAILURE } from "../../../core/cli/exit_codes.ts";
-import { catchSignals } from "../../../core/cli/signals.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
-import { formatAddress } from "../../../core/protocol/address.ts";
-import { checkSenders } from "../../../multicast/cli/experiment_options.ts";
+import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
+import { catchSignals } from "../../../cli/signals.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { formatAddress } from "../../../base/address.ts";
+import { checkSenders } from "../../../compare/cli/experiment_options.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
 import { createClaim } from "../../host/deploy/claims.ts";
 import type { DeployOptions } from "../deploy_options.ts";

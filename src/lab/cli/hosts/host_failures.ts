@@ -1,6 +1,6 @@
 /** Runs work on several hosts in parallel and collects the errors by host. */
 
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 
 /** Errors from hosts, one line each, prefixed with the host's name. */

@@ -10,16 +10,16 @@
  * See `typed_files` for the other accepted formats.
  */
 
-import { inputError } from "../../../core/cli/exit_codes.ts";
-import { quote } from "../../../core/cli/quote.ts";
-import { checkTopologyRereadable, loadTopology } from "../../../core/cli/topology_file.ts";
-import { type Entry, FileSchema } from "../../../core/cli/typed_files/file_kind.ts";
-import { readEntries, type Warn } from "../../../core/cli/typed_files/typed_file.ts";
-import { parseAddress } from "../../../core/cli/values/address.ts";
-import { parseName } from "../../../core/cli/values/words.ts";
-import { inContext, readTextFile } from "../../../core/host/files.ts";
-import { knownRegion } from "../../../core/host/links/topology.ts";
-import { type Address, formatAddress, isUnspecified } from "../../../core/protocol/address.ts";
+import { inputError } from "../../../cli/exit_codes.ts";
+import { quote } from "../../../cli/quote.ts";
+import { checkTopologyRereadable, loadTopology } from "../../../cli/topology_file.ts";
+import { type Entry, FileSchema } from "../../../cli/config_files/file_schema.ts";
+import { readEntries, type Warn } from "../../../cli/config_files/config_file.ts";
+import { parseAddress } from "../../../cli/values/address.ts";
+import { parseName } from "../../../cli/values/keywords.ts";
+import { inContext, readTextFile } from "../../../os/files.ts";
+import { knownRegion } from "../../../net/emulation/topology.ts";
+import { type Address, formatAddress, isUnspecified } from "../../../base/address.ts";
 import { type Role, ROLES } from "../../protocol/messages.ts";
 
 /** One line of an inventory. */

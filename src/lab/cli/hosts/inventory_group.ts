@@ -1,14 +1,14 @@
 /** Starts the manager and the peers on the hosts of an inventory. */
 
-import { nameList } from "../../../core/cli/quote.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
-import { BUILT_IN_TOPOLOGIES } from "../../../core/host/links/topologies.ts";
-import { shellQuote } from "../../../core/host/shell_quote.ts";
-import { type Address, formatAddress, wildcardHostFor } from "../../../core/protocol/address.ts";
-import { plural } from "../../../core/protocol/plural.ts";
-import type { ProcessId } from "../../../core/protocol/process.ts";
+import { nameList } from "../../../cli/quote.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { BUILT_IN_TOPOLOGIES } from "../../../net/emulation/topologies.ts";
+import { shellQuote } from "../../../os/shell_quote.ts";
+import { type Address, formatAddress, wildcardHostFor } from "../../../base/address.ts";
+import { plural } from "../../../base/plural.ts";
+import type { ProcessId } from "../../../base/process.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
-import { explainTooOld, type RemoteLauncher } from "../../host/remote_place.ts";
+import { explainTooOld, type RemoteLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { LabOptions } from "../lab_options.ts";
 import { linkOverride } from "../lab_experiment.ts";

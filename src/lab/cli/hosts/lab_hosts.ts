@@ -1,7 +1,7 @@
 /** Connects to the hosts of an inventory and installs mpcomm on them. */
 
-import { pause } from "../../../core/host/pause.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import { pause } from "../../../os/pause.ts";
+import type { Millis } from "../../../base/process.ts";
 import {
   type Executable,
   installFromCache,
@@ -9,16 +9,16 @@ import {
   uploadExecutable,
   verifyExecutable,
 } from "../../host/remote_executable.ts";
-import type { RemoteLauncher } from "../../host/remote_place.ts";
-import { mayBeBooting } from "../../host/ssh/ssh_reasons.ts";
-import { detectSsh, lookUpAlias } from "../../host/ssh/ssh_words.ts";
+import type { RemoteLauncher } from "../../host/remote_launcher.ts";
+import { mayBeBooting } from "../../host/ssh/ssh_errors.ts";
+import { detectSsh, lookUpAlias } from "../../host/ssh/ssh_args.ts";
 import { SshHost, type SshOptions } from "../../host/ssh/ssh_host.ts";
 import type { Executables } from "./executables.ts";
 import { collectFailures, forEachHost, HostFailures } from "./host_failures.ts";
 import type { LabOptions } from "../lab_options.ts";
 import type { InventoryHost } from "./inventory_file.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
-import { makeSocketFolder } from "../../../core/host/files.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { makeSocketFolder } from "../../../os/files.ts";
 
 /** The length of a control socket's name, including the suffix that ssh adds. */
 const SOCKET_NAME_BYTES = 22;

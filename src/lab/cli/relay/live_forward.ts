@@ -1,8 +1,8 @@
 /** Forwards the live page of a remote comparison server to this machine. */
 
-import { inputError, UsageError } from "../../../core/cli/exit_codes.ts";
-import type { Address } from "../../../core/protocol/address.ts";
-import { listenError } from "../../../core/host/tcp_errors.ts";
+import { inputError, UsageError } from "../../../cli/exit_codes.ts";
+import type { Address } from "../../../base/address.ts";
+import { listenError } from "../../../net/tcp_errors.ts";
 import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 
 const HOST = "127.0.0.1";

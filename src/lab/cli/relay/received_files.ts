@@ -4,10 +4,10 @@
  * The names come from another machine, so only requested files are accepted.
  */
 
-import { REPORT_NAME } from "../../../core/cli/lab_relay.ts";
-import { quote } from "../../../core/cli/quote.ts";
-import { writeFully } from "../../../core/cli/terminal/write_fully.ts";
-import { fileReason, overwrite, writeChunks } from "../../../core/host/files.ts";
+import { REPORT_NAME } from "../../../cli/lab_relay.ts";
+import { quote } from "../../../cli/quote.ts";
+import { writeFully } from "../../../cli/terminal/write_fully.ts";
+import { fileReason, overwrite, writeChunks } from "../../../os/files.ts";
 import { FACTS_FILE } from "../../../multicast/host/log_directory.ts";
 import { beginRun, finishRun, isWrittenFile } from "../../../multicast/host/run_folder.ts";
 

@@ -3,9 +3,9 @@
  * sends.
  */
 
-import { TerminalSanitizer } from "../../../core/cli/quote.ts";
-import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
-import { type Frame, FrameDecoder } from "../../../core/host/relay_frames.ts";
+import { TerminalSanitizer } from "../../../cli/quote.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { type Frame, FrameDecoder } from "../../../net/relay_frames.ts";
 import type { Received } from "../../host/lab_processes.ts";
 import type { ReceivedFiles } from "./received_files.ts";
 

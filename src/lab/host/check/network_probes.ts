@@ -3,14 +3,14 @@
  * regardless of the number of paths.
  */
 
-import { skipPreamble } from "../../../core/host/relay_frames.ts";
-import { pause } from "../../../core/host/pause.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import { skipPreamble } from "../../../net/relay_frames.ts";
+import { pause } from "../../../os/pause.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Path, PathUpdate } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";
-import { type LabChild, type Launcher, signalChild, waitOrKill, writeText } from "../lab_place.ts";
-import { PROBE_ARGS } from "./probe_channel.ts";
+import { type LabChild, type Launcher, signalChild, waitOrKill, writeText } from "../launcher.ts";
+import { PROBE_ARGS } from "./probe_entry.ts";
 import {
   type ProbeCommand,
   type ProbePlan,

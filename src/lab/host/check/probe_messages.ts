@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Address } from "../../../core/protocol/address.ts";
+import type { Address } from "../../../base/address.ts";
 import type { PathUpdate, Transport } from "../../protocol/messages.ts";
 
 export interface ProbePort extends Address {

@@ -3,12 +3,12 @@
  * of the other hosts, and reports what arrives. It exits at the end of its input.
  */
 
-import { PATH_DATAGRAM_BYTES } from "../../../core/host/datagram_sizes.ts";
-import { pause } from "../../../core/host/pause.ts";
-import { isIPv6, resolveHost } from "../../../core/host/resolve.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
-import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../core/wire/sealing/envelope.ts";
-import type { DatagramSeal } from "../../../core/wire/sealing/datagram_seal.ts";
+import { PATH_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { pause } from "../../../os/pause.ts";
+import { isIPv6, resolveHost } from "../../../net/resolve.ts";
+import type { Millis } from "../../../base/process.ts";
+import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
+import type { DatagramSeal } from "../../../codec/encryption/datagram_seal.ts";
 import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram.ts";
 import type { Outcome } from "../../protocol/messages.ts";
 import { readLines } from "../child_output.ts";
@@ -141,7 +141,7 @@ class ProbeProcess {
   async #openSeal(): Promise<void> {
     const { secret } = this.#plan;
     if (secret === null) return;
-    const { sealFromLine } = await import("../../../core/host/secret_file.ts");
+    const { sealFromLine } = await import("../../../net/secret_file.ts");
     this.#seal = sealFromLine(secret).datagrams((datagram, to) => {
       this.#socket.send(datagram, to).catch((error) => {
         const path = this.#served.get(addressKey(to));

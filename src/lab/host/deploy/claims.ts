@@ -6,7 +6,7 @@
  * withdrawn.
  */
 
-import { shellQuote } from "../../../core/host/shell_quote.ts";
+import { shellQuote } from "../../../os/shell_quote.ts";
 
 /** The identity of an inventory, as stored on the hosts. */
 export interface Claim {

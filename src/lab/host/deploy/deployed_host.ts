@@ -11,12 +11,12 @@
  * process even if its PID has been reused.
  */
 
-import { skipPreamble } from "../../../core/host/relay_frames.ts";
-import { commandLine, shellQuote } from "../../../core/host/shell_quote.ts";
-import { OWN_HOST_VARIABLE } from "../../../core/host/tcp_client.ts";
-import { closeInput, writeText } from "../lab_place.ts";
+import { skipPreamble } from "../../../net/relay_frames.ts";
+import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
+import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
+import { closeInput, writeText } from "../launcher.ts";
 import { rethrowWithHint } from "../remote_executable.ts";
-import { type RemoteExecutable, type RemoteLauncher, SECRET_OPTION } from "../remote_place.ts";
+import { type RemoteExecutable, type RemoteLauncher, SECRET_OPTION } from "../remote_launcher.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { type Claim, claimFunctions } from "./claims.ts";
 import {

@@ -4,10 +4,10 @@
  * @module
  */
 
-import { RELAY_MARK } from "../../../core/host/relay_frames.ts";
+import { RELAY_MARK } from "../../../net/relay_frames.ts";
 import { ROLES } from "../../protocol/messages.ts";
-import { DETACH } from "../ssh/ssh_words.ts";
-import { SECURE_FOLDER } from "../../../core/host/secure_folder.ts";
+import { DETACH } from "../ssh/ssh_args.ts";
+import { SECURE_FOLDER } from "../../../os/secure_folder.ts";
 
 /** The name of the deployment folder in the user's home folder. */
 export const FOLDER = "mpcomm-deploy";

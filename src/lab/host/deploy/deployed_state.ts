@@ -1,6 +1,6 @@
 /** Parses the state of the deployment on a host. */
 
-import { SECRET_OPTION } from "../remote_place.ts";
+import { SECRET_OPTION } from "../remote_launcher.ts";
 import { ROLES } from "../../protocol/messages.ts";
 
 /** The latest run of a comparison server. */

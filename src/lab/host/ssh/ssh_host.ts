@@ -5,15 +5,15 @@
  * process runs a remote script that waits for the end of its input.
  */
 
-import { pause } from "../../../core/host/pause.ts";
-import { RELAY_MARK, skipPreamble } from "../../../core/host/relay_frames.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import { pause } from "../../../os/pause.ts";
+import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
+import type { Millis } from "../../../base/process.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";
-import { closeInput, signalChild, waitOrKill } from "../lab_place.ts";
+import { closeInput, signalChild, waitOrKill } from "../launcher.ts";
 import { SshPorts } from "./ssh_ports.ts";
-import { explainSshError, SSH_FAILED } from "./ssh_reasons.ts";
-import { remoteCommand } from "./ssh_words.ts";
-import { startProgram } from "../../../core/host/subprocess.ts";
+import { explainSshError, SSH_FAILED } from "./ssh_errors.ts";
+import { remoteCommand } from "./ssh_args.ts";
+import { startProgram } from "../../../os/subprocess.ts";
 
 export interface SshOptions {
   /** A configuration file to use instead of the user's, if any. */

@@ -17,11 +17,11 @@
  */
 
 import { SegmentKind } from "../frame.ts";
-import { ORDER_COVERAGE } from "../landmarks.ts";
+import { ORDER_COVERAGE } from "../coverage.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
-import type { ProcessId } from "../../../core/protocol/process.ts";
-import { SegmentQueue } from "../holdback_queue.ts";
-import { VectorClock } from "../logical_clocks.ts";
+import type { ProcessId } from "../../../base/process.ts";
+import { SegmentQueue } from "./holdback_queue.ts";
+import { VectorClock } from "./logical_clocks.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
 
 export class CausalOrdering implements Ordering {

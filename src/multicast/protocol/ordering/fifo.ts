@@ -8,7 +8,7 @@
  * ```
  */
 
-import type { ProcessId } from "../../../core/protocol/process.ts";
+import type { ProcessId } from "../../../base/process.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
 
 export class FifoOrdering implements Ordering {

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Order } from "../../../core/protocol/process.ts";
+import type { Order } from "../../../base/process.ts";
 import { CausalOrdering } from "./causal.ts";
 import { FifoOrdering } from "./fifo.ts";
 import { LamportOrdering } from "./lamport.ts";

@@ -1,9 +1,9 @@
 /** The interface of a delivery order, which decides when a received segment may be delivered. */
 
-import type { AckMatrix } from "../knowledge.ts";
-import type { ProcessId } from "../../../core/protocol/process.ts";
-import type { SegmentHandler } from "../links/incoming_stream.ts";
-import type { ReliableMulticast } from "../links/reliable_multicast.ts";
+import type { AckMatrix } from "../ack_matrix.ts";
+import type { ProcessId } from "../../../base/process.ts";
+import type { SegmentHandler } from "../transport/incoming_stream.ts";
+import type { ReliableMulticast } from "../transport/reliable_multicast.ts";
 
 /** Receives segments in delivery order. */
 export interface SegmentSink {

@@ -27,10 +27,10 @@
  */
 
 import { SegmentKind } from "../frame.ts";
-import { ORDER_COVERAGE } from "../landmarks.ts";
+import { ORDER_COVERAGE } from "../coverage.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
-import type { ProcessId } from "../../../core/protocol/process.ts";
-import { SegmentQueue } from "../holdback_queue.ts";
+import type { ProcessId } from "../../../base/process.ts";
+import { SegmentQueue } from "./holdback_queue.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
 
 export const SEQUENCER: ProcessId = 0;

@@ -11,8 +11,8 @@
  */
 
 import { concatBytes, splitIntoFragments } from "../fragmentation.ts";
-import { ORDER_COVERAGE } from "../landmarks.ts";
-import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
+import { ORDER_COVERAGE } from "../coverage.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import { Frame, FrameKind, type GroupOutbox, MAX_MESSAGE_BYTES } from "../frame.ts";
 
 /** The maximum number of incomplete messages per sender. The oldest is evicted. */

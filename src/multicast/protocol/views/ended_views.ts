@@ -7,10 +7,10 @@
  * until all have installed the next one.
  */
 
-import { RetryTimer } from "../../../core/protocol/backoff.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import { RetryTimer } from "../../../base/backoff.ts";
+import type { Millis } from "../../../base/process.ts";
 import { type Frame, MAX_GROUP_SIZE } from "../frame.ts";
-import type { Flush } from "./remainder.ts";
+import type { Flush } from "./flush.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 

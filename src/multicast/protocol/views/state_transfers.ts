@@ -1,9 +1,9 @@
 /** State transfer to joiners. The provider is the first member of the view that has the state. */
 
-import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import { Transfer } from "./transfer.ts";
-import { decodeStateParts, encodeStateParts, type GroupState } from "./transfer_parts.ts";
+import { decodeStateParts, encodeStateParts, type GroupState } from "./transfer_encoding.ts";
 import { type Member, transferRunNumber, type View } from "./view.ts";
 
 /** The part of a view's outbox that opens and closes channels. */

@@ -3,7 +3,7 @@
  * so gets the transport's reliability and congestion control.
  */
 
-import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
 

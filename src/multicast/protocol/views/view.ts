@@ -1,8 +1,8 @@
 /** Views and their members. A view is the membership of a group between two changes. */
 
-import type { Address } from "../../../core/protocol/address.ts";
-import type { PathState } from "../../../core/protocol/path_state.ts";
-import type { ProcessId } from "../../../core/protocol/process.ts";
+import type { Address } from "../../../base/address.ts";
+import type { PathState } from "../../../base/path_state.ts";
+import type { ProcessId } from "../../../base/process.ts";
 
 /** One incarnation of a process in a group. */
 export interface Member {

@@ -3,7 +3,7 @@
  * separate from the frames of a view.
  */
 
-import type { ProcessId } from "../../../core/protocol/process.ts";
+import type { ProcessId } from "../../../base/process.ts";
 import type { Member, Successor } from "./view.ts";
 
 /** A proposal that a member has accepted, and its ballot. */

@@ -3,16 +3,16 @@
  * flush and state transfers.
  */
 
-import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
-import { FailureDetector, FIRST_HEARTBEAT_MS } from "./member_watch.ts";
-import type { JoinRequests } from "./newcomers.ts";
-import { Flush } from "./remainder.ts";
-import { coordinatorOf, type FrozenState, ViewChange } from "./succession.ts";
+import { FailureDetector, FIRST_HEARTBEAT_MS } from "./failure_detector.ts";
+import type { JoinRequests } from "./join_requests.ts";
+import { Flush } from "./flush.ts";
+import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
 import { StateTransfers } from "./state_transfers.ts";
-import { CoordinatorTimer } from "./turn.ts";
-import { deliveredByPosition, type GroupState } from "./transfer_parts.ts";
+import { CoordinatorTimer } from "./coordinator_timer.ts";
+import { deliveredByPosition, type GroupState } from "./transfer_encoding.ts";
 import {
   isQuorum,
   type Member,
@@ -22,7 +22,7 @@ import {
   viewRunNumber,
 } from "./view.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
-import type { Minority, ViewOptions, ViewParts } from "./view_parts.ts";
+import type { Minority, ViewOptions, ViewParts } from "./view_options.ts";
 
 /** A freeze that lasts this long without a quorum is reported. */
 const NO_QUORUM_MS: Millis = 1000;

@@ -11,8 +11,8 @@
  * change.
  */
 
-import type { Address } from "../../../core/protocol/address.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Address } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Answer, MemberRecord } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";

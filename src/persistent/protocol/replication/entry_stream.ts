@@ -4,8 +4,8 @@
  * damaged.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
+import type { Millis } from "../../../base/process.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { LOAD_BYTES, LOAD_MESSAGES } from "../loaded_messages.ts";
 import type { Message } from "../messages.ts";
 import type { Deletion } from "../store_history.ts";

@@ -3,7 +3,7 @@
  * continues. The coordinators' system clocks therefore needn't agree.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 
 /**
  * One coordinator's estimate of the group time. Until it hears from a leader, it uses its own

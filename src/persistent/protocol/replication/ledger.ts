@@ -3,7 +3,7 @@
  * entries as it writes them, and followers as they read them.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import { AnswerIndex } from "../answer_index.ts";
 import type { MemberRecord } from "../message_log.ts";
 import type { MemberId } from "../messages.ts";

@@ -3,7 +3,7 @@
  * their values. The simulator also draws smaller ones.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import { ANSWERS_KEPT } from "../answer_index.ts";
 
 export interface ReplicationLimits {

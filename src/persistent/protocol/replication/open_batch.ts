@@ -5,7 +5,7 @@
  * halfway, the stream looks as if the batch had been shorter.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Answer, MemberRecord } from "../message_log.ts";
 import { MAX_ID, MAX_REQUEST, type MemberId, type Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";

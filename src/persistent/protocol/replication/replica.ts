@@ -15,11 +15,11 @@
  * - Input: `answered`, `pinged`, `moved`, `clockSetAhead`.
  */
 
-import { type Address, formatAddress } from "../../../core/protocol/address.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import { type Address, formatAddress } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
 import { ReconnectBackoff } from "../reconnect_backoff.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
-import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import type { CoordinatorOutbox } from "../message_log.ts";
 import { describeRange } from "../messages.ts";
 import type { Deletion } from "../store_history.ts";
@@ -32,7 +32,7 @@ import { REPLICATION_LIMITS, type ReplicationLimits } from "./limits.ts";
 import { ReplicatedLog } from "./replicated_log.ts";
 import { type Salvage, StoreReader } from "./store_reader.ts";
 import { type LastFull, releaseReserve, StoreSpace } from "./store_space.ts";
-import { type MaintenanceContext, StoreMaintenance } from "./store_upkeep.ts";
+import { type MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
 import {
   attempt,
   type Call,

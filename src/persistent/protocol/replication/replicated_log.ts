@@ -6,8 +6,8 @@
  * rule is applied, and `load` after a cache miss.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
+import type { Millis } from "../../../base/process.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { LoadedMessages } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";

@@ -11,7 +11,7 @@
  * is an ordinary entry: it is refused unless the stream really ends there.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import {
   type Deletion,
   EMPTY_HISTORY,
@@ -32,7 +32,7 @@ import type { EntryStream } from "./entry_stream.ts";
 import { Ledger } from "./ledger.ts";
 import type { ReplicationLimits } from "./limits.ts";
 import { withCopies } from "./open_batch.ts";
-import { saveCheckpoint } from "./store_upkeep.ts";
+import { saveCheckpoint } from "./store_maintenance.ts";
 import {
   attempt,
   type Bounds,

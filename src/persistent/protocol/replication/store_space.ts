@@ -10,8 +10,8 @@
  * accepts them. It also compacts the stream without waiting for answers to expire.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
+import type { Millis } from "../../../base/process.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { emptyEntry, type Entry, snapshotEntry } from "./entries.ts";
 import type { EntryStream, StreamContext } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";

@@ -3,8 +3,8 @@
  * is resumed with their outcomes.
  */
 
-import { assert } from "../../../core/protocol/assert.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import { assert } from "../../../base/assert.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Checkpoint, Entry, Pong } from "./entries.ts";
 
 /**

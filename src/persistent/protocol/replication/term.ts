@@ -7,14 +7,14 @@
  * look like a slow disk, and the end of the term looks like a crash.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
-import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { describeRange, type MemberId, type Request, startsSession } from "../messages.ts";
 import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
 import { spaceFor, Superseded } from "./store_space.ts";
-import type { MaintenanceContext, StoreMaintenance } from "./store_upkeep.ts";
+import type { MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
 import { call, catchFailure, type Task } from "./tasks.ts";
 
 export interface TermContext extends MaintenanceContext {

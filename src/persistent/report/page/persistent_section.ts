@@ -3,13 +3,13 @@
  * were immediate or delayed.
  */
 
-import { plural } from "../../../core/protocol/plural.ts";
+import { plural } from "../../../base/plural.ts";
 import { formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
-import { type Chart, dataTable } from "../../../report/page/figure.ts";
+import { type Chart, dataTable } from "../../../report/page/chart.ts";
 import type { Section } from "../../../report/page/section.ts";
-import { createDropdown, type Dropdown } from "../../../report/page/simulated/choice.ts";
-import { type Duration, durationsChart } from "../../../report/page/simulated/durations_figure.ts";
+import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
+import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
 import {
   createLegend,
   violationLegend,
@@ -17,14 +17,10 @@ import {
 } from "../../../report/page/simulated/legend.ts";
 import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
 import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { ICONS } from "../../../report/page/simulated/signs.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
-import {
-  COORDINATOR,
-  persistentLanes,
-  persistentViolations,
-} from "../model/lanes/persistent_lanes.ts";
-import { persistentSteps } from "../model/steps/persistent_steps.ts";
+import { COORDINATOR, persistentLanes, persistentViolations } from "../model/persistent_lanes.ts";
+import { persistentSteps } from "../model/persistent_steps.ts";
 import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
 export const persistentSection: Section = ({ report }) => {

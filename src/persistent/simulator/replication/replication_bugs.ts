@@ -1,6 +1,6 @@
 /** Planted bugs in coordinators that share a replicated store. */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import { Coordinator, type CoordinatorOptions } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Request } from "../../protocol/messages.ts";
@@ -8,7 +8,7 @@ import type { StreamPosition } from "../../protocol/replication/entries.ts";
 import { EntryStream, type ReadResult } from "../../protocol/replication/entry_stream.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { StoreSpace } from "../../protocol/replication/store_space.ts";
-import { StoreMaintenance } from "../../protocol/replication/store_upkeep.ts";
+import { StoreMaintenance } from "../../protocol/replication/store_maintenance.ts";
 import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
 import type { PersistentBug } from "../planted_bug.ts";
 import { type PersistentFactories, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";

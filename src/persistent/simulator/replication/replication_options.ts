@@ -1,6 +1,6 @@
 /** The additional options and fault counts of a simulated run whose store is on servers. */
 
-import type { Address } from "../../../core/protocol/address.ts";
+import type { Address } from "../../../base/address.ts";
 import {
   bytes,
   count,

@@ -3,7 +3,7 @@
  * with server faults, and with enough time for leaders to change.
  */
 
-import { Random } from "../../../core/protocol/random.ts";
+import { Random } from "../../../base/random.ts";
 import type {
   PersistentFaults,
   PersistentSimulationOptions,

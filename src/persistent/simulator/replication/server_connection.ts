@@ -3,8 +3,8 @@
  * between coordinators. Each call ends with a result or times out.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import type { Random } from "../../../core/protocol/random.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
 import type { Pong } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import { decodePong, encodePlain } from "../../wire/stored_data.ts";

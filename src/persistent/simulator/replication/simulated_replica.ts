@@ -6,8 +6,8 @@
  * connections when the leader changes. Without a leader, requests wait for a while.
  */
 
-import type { Address } from "../../../core/protocol/address.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Address } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
 import { PauseGate } from "../../../simulation/simulator/pause_gate.ts";
 import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
@@ -23,8 +23,8 @@ import {
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
 import { type Cluster, ServerConnection } from "./server_connection.ts";
 import { type Requester, SimulatedTerm, type TermProcess } from "./simulated_term.ts";
-import type { HeardTerm, TermTracker, TrackedTerm } from "./term_watch.ts";
-import { ObservedCoordinator } from "./watched_coordinator.ts";
+import type { HeardTerm, TermTracker, TrackedTerm } from "./term_tracker.ts";
+import { ObservedCoordinator } from "./observed_coordinator.ts";
 
 /**
  * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less

@@ -6,8 +6,8 @@
  * from its own possibly stale state.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import type { Random } from "../../../core/protocol/random.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
 import type { Entry } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";

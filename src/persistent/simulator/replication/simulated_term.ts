@@ -2,14 +2,14 @@
  * Hosts a leader's term: it drives the turns and owns the connections, which all end with the term.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { MemberView } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
 import type { Term } from "../../protocol/replication/term.ts";
 import { type LinksHost, SimulatedLinks } from "../simulated_links.ts";
 import type { Cluster } from "./server_connection.ts";
-import type { TrackedTerm } from "./term_watch.ts";
+import type { TrackedTerm } from "./term_tracker.ts";
 
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;

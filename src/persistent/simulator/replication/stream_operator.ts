@@ -8,9 +8,9 @@
  * repaired.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import type { Random } from "../../../core/protocol/random.ts";
-import { sumBy } from "../../../core/protocol/sum.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
+import { sumBy } from "../../../base/sum.ts";
 import {
   copyPosition,
   type Entry,
@@ -26,7 +26,7 @@ import {
   type StreamState,
   type StreamStates,
 } from "./stream_states.ts";
-import type { OperatorObserver } from "./term_watch.ts";
+import type { OperatorObserver } from "./term_tracker.ts";
 
 /** The share of actions after which all coordinators are killed. */
 const KILL_SHARE = 0.4;

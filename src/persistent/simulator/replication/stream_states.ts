@@ -3,7 +3,7 @@
  * can answer from the past. All data is kept as the bytes that a real server would store.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import type { Entry } from "../../protocol/replication/entries.ts";
 import {
   type Call,

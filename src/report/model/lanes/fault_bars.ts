@@ -1,6 +1,6 @@
 /** Converts faults to bars in timeline lanes. */
 
-import type { FaultSpan } from "../../../core/history/network_trace.ts";
+import type { FaultSpan } from "../../../history/network_trace.ts";
 import { assignRows, bar, type LaneBar, type LaneRule } from "./lane_items.ts";
 import { formatAt } from "../formats.ts";
 

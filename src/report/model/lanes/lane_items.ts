@@ -1,6 +1,6 @@
 /** The items that are drawn in timeline lanes: bars, marks and lines. Doesn't use the DOM. */
 
-import type { TimeSpan } from "./window_frame.ts";
+import type { TimeSpan } from "./window_bounds.ts";
 
 /** An item with a duration. */
 export interface LaneBar {

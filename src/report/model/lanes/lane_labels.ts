@@ -1,7 +1,7 @@
 /** Positions labels in and above lanes so that they don't overlap. Doesn't use the DOM. */
 
 import { assignRows, type LaneBar, type LaneMark, type LaneRule } from "./lane_items.ts";
-import type { TimeSpan } from "./window_frame.ts";
+import type { TimeSpan } from "./window_bounds.ts";
 
 /** The width of a letter and the height of a label, in pixels. */
 export const LETTER_PX = 7;

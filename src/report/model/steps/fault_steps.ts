@@ -1,8 +1,8 @@
 /** Converts faults and violations to steps. Doesn't use the DOM. */
 
-import type { FaultSpan, TracedFault } from "../../../core/history/network_trace.ts";
+import type { FaultSpan, TracedFault } from "../../../history/network_trace.ts";
 import type { SimulatedRunReport } from "../../simulated_run.ts";
-import type { LocatedViolation } from "../lanes/breaches.ts";
+import type { LocatedViolation } from "../lanes/violation_marks.ts";
 import { describeLinks } from "../lanes/fault_bars.ts";
 import { sortByTime, type Step } from "./step.ts";
 

@@ -4,12 +4,12 @@
  */
 
 import { MULTICAST, RECEIVE } from "../../event_columns.ts";
-import { isDemanded } from "../../judged_properties.ts";
+import { isDemanded } from "../../checked_properties.ts";
 import type { ReportedVerdict, ReportedView } from "../../report_data.ts";
 import type { Axis } from "../axis.ts";
-import { describeStart, describeView } from "../change_words.ts";
+import { describeStart, describeView } from "../view_change_text.ts";
 import { NONE } from "../event_index.ts";
-import { eventHeadline, formatMillis } from "../event_words.ts";
+import { eventHeadline, formatMillis } from "../event_text.ts";
 import { describeAffected } from "../fault_bands.ts";
 import { type FlightLine, type FlightStyle, lineStart } from "../flight_lines.ts";
 import type { LinkedView } from "../group_history.ts";

@@ -3,9 +3,9 @@
  * of faults.
  */
 
-import { sumBy } from "../../../core/protocol/sum.ts";
-import { formatInteger } from "../../../core/protocol/plural.ts";
-import { isDemanded } from "../../judged_properties.ts";
+import { sumBy } from "../../../base/sum.ts";
+import { formatInteger } from "../../../base/plural.ts";
+import { isDemanded } from "../../checked_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";
 import {
@@ -13,7 +13,7 @@ import {
   describeEvent,
   EXTENT_SUFFIX,
   formatMillis,
-} from "../../model/event_words.ts";
+} from "../../model/event_text.ts";
 import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";

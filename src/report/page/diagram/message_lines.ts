@@ -4,7 +4,7 @@
  * @module
  */
 
-import { sumBy } from "../../../core/protocol/sum.ts";
+import { sumBy } from "../../../base/sum.ts";
 import { NONE } from "../../model/event_index.ts";
 import {
   type FlightLine,
@@ -13,8 +13,8 @@ import {
   lineEnd,
   lineStart,
 } from "../../model/flight_lines.ts";
-import { DASHES } from "./flight_signs.ts";
-import { type Frame, MARGIN_PX, xScale } from "./picture.ts";
+import { DASHES } from "./flight_markers.ts";
+import { type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
 /**
  * The maximum total length of all lines in pixels, while the window moves and at rest. Beyond that,

@@ -6,7 +6,7 @@
  */
 
 import type { Viewport } from "../../model/viewport.ts";
-import { type Frame, isEventShown } from "./picture.ts";
+import { type Frame, isEventShown } from "./frame.ts";
 import { context2d, h } from "../elements.ts";
 
 const HEIGHT_PX = 40;

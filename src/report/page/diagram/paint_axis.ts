@@ -4,8 +4,8 @@
  * @module
  */
 
-import { formatInteger } from "../../../core/protocol/plural.ts";
-import { FONT_SIZE_PX, type Frame, xScale } from "./picture.ts";
+import { formatInteger } from "../../../base/plural.ts";
+import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";
 
 /** The minimum distance between ticks, in pixels. */
 const TICK_PX = 90;

@@ -7,8 +7,8 @@
 
 import type { FaultBand } from "../../model/fault_bands.ts";
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
-import { drawCross } from "./flight_signs.ts";
-import { FONT_SIZE_PX, type Frame, xScale } from "./picture.ts";
+import { drawCross } from "./flight_markers.ts";
+import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";
 
 /** The top of the fault area, below the axis labels. */
 const TOP = 20;

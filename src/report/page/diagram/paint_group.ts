@@ -6,9 +6,9 @@
 import { countFaultRows } from "../../model/fault_bands.ts";
 import type { LaneEnd, ShownStart, ViewBand } from "../../model/group_layout.ts";
 import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
-import { describeStart, describeView, memberNames } from "../../model/change_words.ts";
-import { drawCross } from "./flight_signs.ts";
-import { FONT_SIZE_PX, type Frame, MARGIN_PX, xScale } from "./picture.ts";
+import { describeStart, describeView, memberNames } from "../../model/view_change_text.ts";
+import { drawCross } from "./flight_markers.ts";
+import { FONT_SIZE_PX, type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
 /** The top of the view bands, below the axis labels. */
 const TOP = 20;

@@ -9,7 +9,7 @@ import { NONE } from "../../model/event_index.ts";
 import { endOfWait, queueLengths } from "../../model/hold_backs.ts";
 import type { HoldBack } from "../../model/hold_backs.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
-import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./picture.ts";
+import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
 /** The distance of the first bar from the lane, and the maximum height of a row. */
 const OFFSET_PX = 7;

@@ -8,7 +8,7 @@
 
 import { DELIVER, MULTICAST, RECEIVE } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
-import { DIM_OPACITY, type Frame, isDimmed, isEventShown, MARGIN_PX, xScale } from "./picture.ts";
+import { DIM_OPACITY, type Frame, isDimmed, isEventShown, MARGIN_PX, xScale } from "./frame.ts";
 
 /** The mark of an immediate delivery, inside the disc of its multicast or the ring of its
  * receipt. */

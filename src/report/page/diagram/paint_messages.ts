@@ -6,9 +6,9 @@
 import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
-import { DASHES, drawRetransmission, drawSquare, MARKERS } from "./flight_signs.ts";
+import { DASHES, drawRetransmission, drawSquare, MARKERS } from "./flight_markers.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
-import { DIM_OPACITY, type Frame } from "./picture.ts";
+import { DIM_OPACITY, type Frame } from "./frame.ts";
 
 /** With more lines than this, their outlines aren't dashed, which would take too long. */
 const DASHED_MAX = 250;

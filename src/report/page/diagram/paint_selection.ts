@@ -8,9 +8,9 @@
 import { RECEIVE } from "../../event_columns.ts";
 import { FUTURE, PAST } from "../../model/causal_cones.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
-import { drawCross } from "./flight_signs.ts";
+import { drawCross } from "./flight_markers.ts";
 import { isOnScreen } from "./paint_marks.ts";
-import { type Frame, xScale } from "./picture.ts";
+import { type Frame, xScale } from "./frame.ts";
 
 const BAND_PX = 13;
 

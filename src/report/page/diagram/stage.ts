@@ -7,7 +7,7 @@
 import { NONE } from "../../model/event_index.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
-import { nextInStack } from "../../model/event_walk.ts";
+import { nextInStack } from "../../model/event_navigation.ts";
 import { listenToGestures } from "./gestures.ts";
 import { eventsAt } from "./hit_test.ts";
 import { showLaneNames } from "./lane_names.ts";
@@ -19,9 +19,9 @@ import { paintLabels, placeLabels } from "./paint_labels.ts";
 import { paintMarks, type VisibleEvents, visibleEvents } from "./paint_marks.ts";
 import { type PaintedLines, visibleLines } from "./message_lines.ts";
 import { paintMessages } from "./paint_messages.ts";
-import { paintCurrentStep } from "./paint_present.ts";
+import { paintCurrentStep } from "./paint_current_step.ts";
 import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
-import { type Frame, isEventShown } from "./picture.ts";
+import { type Frame, isEventShown } from "./frame.ts";
 import { context2d, h } from "../elements.ts";
 
 /** How far the content of a lane extends below its name, in pixels. */

@@ -1,11 +1,11 @@
 /** Describes what the diagram shows and what it omits. */
 
-import { formatInteger } from "../../../core/protocol/plural.ts";
-import { EXTENT_SUFFIX } from "../../model/event_words.ts";
+import { formatInteger } from "../../../base/plural.ts";
+import { EXTENT_SUFFIX } from "../../model/event_text.ts";
 import type { MessageFilter } from "../../model/message_filter.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { PaintedLines } from "./message_lines.ts";
-import type { Frame } from "./picture.ts";
+import type { Frame } from "./frame.ts";
 
 /** The content of a frame. */
 export interface FrameContents {

@@ -1,9 +1,9 @@
 /** A table of the group's views: their members, who joined or left, and the cost of each change. */
 
-import { plural } from "../../../core/protocol/plural.ts";
-import { formatMillis } from "../../model/event_words.ts";
+import { plural } from "../../../base/plural.ts";
+import { formatMillis } from "../../model/event_text.ts";
 import type { Scene } from "../../model/scene.ts";
-import { describeChanges, memberNames, viewCost } from "../../model/change_words.ts";
+import { describeChanges, memberNames, viewCost } from "../../model/view_change_text.ts";
 import type { ReportedView } from "../../report_data.ts";
 import { h } from "../elements.ts";
 

@@ -6,14 +6,14 @@
 
 import * as Plot from "@observablehq/plot";
 import { formatAverage, processLabels } from "../../model/formats.ts";
-import { PATH_COLUMNS, pathCells } from "../../path_words.ts";
+import { PATH_COLUMNS, pathCells } from "../../path_text.ts";
 import type { RunEvent } from "../../run_event.ts";
 import { h, sectionElement } from "../elements.ts";
-import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../figure.ts";
+import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { type NamedOrder, namedOrders } from "../labels.ts";
 import type { PageContext } from "../section.ts";
-import { distributionChart } from "./distribution_figure.ts";
-import { pairsChart } from "./pairs_figure.ts";
+import { distributionChart } from "./distribution_chart.ts";
+import { pairsChart } from "./pairs_chart.ts";
 
 const TITLE = "Paths";
 

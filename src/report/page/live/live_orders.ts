@@ -4,12 +4,12 @@
  * @module
  */
 
-import { sum } from "../../../core/protocol/sum.ts";
+import { sum } from "../../../base/sum.ts";
 import type { LiveOrder, LiveProgress, LiveVerdict } from "../../live_message.ts";
 import { promisedProperties, REPORTED_PROPERTIES, type RunEvent } from "../../run_event.ts";
 import { h } from "../elements.ts";
 import { formatCount } from "../../model/formats.ts";
-import { outcomeMark } from "../verdict/signs.ts";
+import { outcomeMark } from "../verdict/outcome_mark.ts";
 
 interface OrderRow {
   readonly order: string;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { plural } from "../../../core/protocol/plural.ts";
+import { plural } from "../../../base/plural.ts";
 import type { LiveMessage, LiveProgress, LiveStart } from "../../live_message.ts";
 import { LiveRun } from "../../live_run.ts";
 import { h, sectionElement } from "../elements.ts";

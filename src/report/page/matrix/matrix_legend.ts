@@ -1,6 +1,6 @@
 /** The legend of the delivery matrix, and its text descriptions. */
 
-import { plural } from "../../../core/protocol/plural.ts";
+import { plural } from "../../../base/plural.ts";
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { formatCount, processLabels } from "../../model/formats.ts";
 import type { ReportedProcess } from "../../report_data.ts";

@@ -14,8 +14,8 @@ import {
   visibleBars,
 } from "../../model/lanes/lane_items.ts";
 import { type BarLabel, barLabels, LETTER_PX, ruleLabels } from "../../model/lanes/lane_labels.ts";
-import type { TimeSpan } from "../../model/lanes/window_frame.ts";
-import { PLOT_STYLE } from "../figure.ts";
+import type { TimeSpan } from "../../model/lanes/window_bounds.ts";
+import { PLOT_STYLE } from "../chart.ts";
 
 const MARGIN = { bottom: 34, right: 14 } as const;
 

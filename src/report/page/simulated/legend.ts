@@ -4,11 +4,11 @@
  * @module
  */
 
-import type { LocatedViolation } from "../../model/lanes/breaches.ts";
+import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
 import { h, svgElement } from "../elements.ts";
-import type { Dropdown } from "./choice.ts";
+import type { Dropdown } from "./dropdown.ts";
 import type { ViolationLinks } from "./run_verdict.ts";
-import { type Icon, ICONS } from "./signs.ts";
+import { type Icon, ICONS } from "./icons.ts";
 import type { Timeline } from "./timeline.ts";
 
 /**

@@ -3,11 +3,11 @@
  * violations and event counts.
  */
 
-import { plural } from "../../../core/protocol/plural.ts";
+import { plural } from "../../../base/plural.ts";
 import { capitalize, formatCount } from "../../model/formats.ts";
 import type { Excerpt, PropertyVerdict, ShownRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
-import { outcomeMark } from "../verdict/signs.ts";
+import { outcomeMark } from "../verdict/outcome_mark.ts";
 
 /** For each property, a function that shows its violation. */
 export type ViolationLinks = ReadonlyMap<string, () => void>;

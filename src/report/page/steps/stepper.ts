@@ -6,7 +6,7 @@
 import { formatAt, formatCount } from "../../model/formats.ts";
 import { type Step, STEP_KINDS, StepCursor } from "../../model/steps/step.ts";
 import { h } from "../elements.ts";
-import { createDropdown, type Dropdown } from "../simulated/choice.ts";
+import { createDropdown, type Dropdown } from "../simulated/dropdown.ts";
 
 /** How long playback shows each step: long enough to read a sentence. */
 const STEP_MS = 1200;

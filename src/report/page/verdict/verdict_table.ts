@@ -4,7 +4,7 @@
  * @module
  */
 
-import { describePropertyStatus, isDemanded } from "../../judged_properties.ts";
+import { describePropertyStatus, isDemanded } from "../../checked_properties.ts";
 import { NONE } from "../../model/event_index.ts";
 import { formatAverage, formatCount, formatMs } from "../../model/formats.ts";
 import { eventOfVerdict } from "../../model/violation_events.ts";
@@ -20,7 +20,7 @@ import { type Child, h, sectionElement } from "../elements.ts";
 import { orderNames } from "../labels.ts";
 import { getEventIndex } from "../page_data.ts";
 import type { LoadedOrder, PageContext } from "../section.ts";
-import { outcomeMark } from "./signs.ts";
+import { outcomeMark } from "./outcome_mark.ts";
 
 /** The meaning of each property, shown as a tooltip. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
 /** mpcomm's connection to a guard: starts the guard, sends it requests, and records its reports. */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import { CommandError } from "../../../core/host/find_command.ts";
-import { makeSocketFolder } from "../../../core/host/files.ts";
+import type { Millis } from "../../../base/process.ts";
+import { CommandError } from "../../../os/find_command.ts";
+import { makeSocketFolder } from "../../../os/files.ts";
 import {
   type EndedMessage,
   GuardChannel,
@@ -10,8 +10,8 @@ import {
   type GuardRequest,
   type ReadyMessage,
 } from "./guard_protocol.ts";
-import { guardArgs } from "./guard_channel.ts";
-import { spawnSelf } from "../../../core/host/self_command.ts";
+import { guardArgs } from "./guard_entry.ts";
+import { spawnSelf } from "../../../os/self_command.ts";
 
 const SOCKET_NAME = "guard";
 

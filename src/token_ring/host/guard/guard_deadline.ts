@@ -1,6 +1,6 @@
 /** Computes when to terminate a command before its lease expires. */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 
 /**
  * How long before the lease expires the command gets SIGTERM, capped at a share of the lease. More

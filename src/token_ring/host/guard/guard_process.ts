@@ -16,23 +16,23 @@
  * aren't found.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
-import { SleepDetector } from "../sleep_watch.ts";
-import { pause } from "../../../core/host/pause.ts";
+import { SleepDetector } from "../sleep_detector.ts";
+import { pause } from "../../../os/pause.ts";
 import {
   groupExists,
   isGroupAlive,
   signalAndResumeGroup,
   signalGroup,
-} from "../../../core/host/process_groups.ts";
+} from "../../../os/process_groups.ts";
 import {
   descendantGroups,
   isTerminalTaken,
   listProcesses,
   type ProcessTable,
-} from "../../../core/host/process_table.ts";
-import { startError } from "../../../core/host/find_command.ts";
+} from "../../../os/process_table.ts";
+import { startError } from "../../../os/find_command.ts";
 import {
   FENCE_VARIABLE,
   GuardChannel,
@@ -40,7 +40,7 @@ import {
   type GuardRequest,
   type StartMessage,
 } from "./guard_protocol.ts";
-import { startProgram } from "../../../core/host/subprocess.ts";
+import { startProgram } from "../../../os/subprocess.ts";
 
 /** The time between SIGTERM and SIGKILL, unless the lease expires earlier. */
 export const GRACE_MS: Millis = 500;

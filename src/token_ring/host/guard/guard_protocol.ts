@@ -10,7 +10,7 @@
  * however long a message took.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
+import type { Millis } from "../../../base/process.ts";
 
 /** The environment variable that gives the command its fencing number. */
 export const FENCE_VARIABLE = "MPCOMM_FENCE";

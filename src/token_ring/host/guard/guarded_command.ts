@@ -27,24 +27,20 @@
  * end; a daemon is not.
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import { findCommand } from "../../../core/host/find_command.ts";
+import type { Millis } from "../../../base/process.ts";
+import { findCommand } from "../../../os/find_command.ts";
 import { GuardConnection, type GuardPlacement } from "./guard_connection.ts";
 import { guardDeadline } from "./guard_deadline.ts";
 import { GRACE_MS } from "./guard_process.ts";
-import { pause } from "../../../core/host/pause.ts";
-import {
-  isGroupAlive,
-  signalAndResumeGroup,
-  signalGroup,
-} from "../../../core/host/process_groups.ts";
+import { pause } from "../../../os/pause.ts";
+import { isGroupAlive, signalAndResumeGroup, signalGroup } from "../../../os/process_groups.ts";
 import {
   canPassTerminal,
   descendantGroups,
   isInBackground,
   listProcesses,
-} from "../../../core/host/process_table.ts";
-import { userEnvironment } from "../../../core/host/environment.ts";
+} from "../../../os/process_table.ts";
+import { userEnvironment } from "../../../os/environment.ts";
 
 /** How often to check whether killed processes have exited. */
 const POLL_MS: Millis = 10;

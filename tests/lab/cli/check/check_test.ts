@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { assertRefused } from "../../../core/cli/processes.ts";
-import { runHere, startHere } from "../../../core/cli/run_here.ts";
+import { assertRefused } from "../../../cli/processes.ts";
+import { runHere, startHere } from "../../../cli/run_here.ts";
 import { DeployedHosts } from "../deploy/deployed_hosts.ts";
 import { FakeHosts } from "../fake_hosts.ts";
 import { ioTest } from "../../../permissions.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { assertRefused } from "../../../core/cli/processes.ts";
-import { runHere } from "../../../core/cli/run_here.ts";
+import { assertRefused } from "../../../cli/processes.ts";
+import { runHere } from "../../../cli/run_here.ts";
 import { AWAY, DeployedHosts, WAITING, when } from "./deployed_hosts.ts";
 import { ioTest } from "../../../permissions.ts";
 

@@ -6,8 +6,8 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { type Ending, type Program, RunningProcess } from "../../../core/cli/processes.ts";
-import { startHere } from "../../../core/cli/run_here.ts";
+import { type Ending, type Program, RunningProcess } from "../../../cli/processes.ts";
+import { startHere } from "../../../cli/run_here.ts";
 import { writeExecutable } from "../../../executable_file.ts";
 import { FakeHosts } from "../fake_hosts.ts";
 

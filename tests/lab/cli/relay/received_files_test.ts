@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { ReceivedFiles } from "../../../../src/lab/cli/relay/received_files.ts";
-import { Journal } from "../../../../src/core/history/journal.ts";
+import { Journal } from "../../../../src/history/journal.ts";
 import { writeRun } from "../../../../src/multicast/host/run_folder.ts";
-import { inFolder } from "../../../core/cli/reports.ts";
+import { inFolder } from "../../../cli/reports.ts";
 import { ioTest } from "../../../permissions.ts";
 
 const BYTES = new TextEncoder().encode("{}\n");

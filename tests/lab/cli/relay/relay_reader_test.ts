@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { ReceivedFiles } from "../../../../src/lab/cli/relay/received_files.ts";
 import { readRelay } from "../../../../src/lab/cli/relay/relay_reader.ts";
-import { Terminal } from "../../../../src/core/cli/terminal/terminal.ts";
-import { encodeFrames, type FrameKind } from "../../../../src/core/host/relay_frames.ts";
+import { Terminal } from "../../../../src/cli/terminal/terminal.ts";
+import { encodeFrames, type FrameKind } from "../../../../src/net/relay_frames.ts";
 
 /** A terminal that nobody reads until `read` resolves. */
 function slowTerminal(read: Promise<void>) {

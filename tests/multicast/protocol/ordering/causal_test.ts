@@ -11,9 +11,9 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { checkRun } from "../../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../../src/multicast/checkers/check_run.ts";
 import { MAX_POSITIONS } from "../../../../src/multicast/protocol/frame.ts";
-import type { ProcessId } from "../../../../src/core/protocol/process.ts";
+import type { ProcessId } from "../../../../src/base/process.ts";
 import { faulty, runLoad, runOf, VirtualGroup } from "../virtual_group.ts";
 import { LoneProcess, type Position, type Said } from "./lone_process.ts";
 import { effort } from "../../../effort.ts";

@@ -3,7 +3,7 @@
  */
 
 import assert from "node:assert/strict";
-import { ORDERS } from "../../../../src/core/protocol/process.ts";
+import { ORDERS } from "../../../../src/base/process.ts";
 import { SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer.ts";
 import {
   deliveries,

@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { MAX_POSITIONS, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
-import { AckMatrix } from "../../../../src/multicast/protocol/knowledge.ts";
+import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
 import { makeOrdering } from "../../../../src/multicast/protocol/ordering/make_ordering.ts";
 import type {
   Ordering,
@@ -16,8 +16,8 @@ import {
   seqAt,
   writePositions,
 } from "../../../../src/multicast/protocol/positions.ts";
-import type { Order, ProcessId } from "../../../../src/core/protocol/process.ts";
-import { ReliableMulticast } from "../../../../src/multicast/protocol/links/reliable_multicast.ts";
+import type { Order, ProcessId } from "../../../../src/base/process.ts";
+import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
 
 /** A position: a process, and the number of one of its segments. */
 export type Position = readonly [process: ProcessId, seq: number];

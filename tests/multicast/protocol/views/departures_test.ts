@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { listDepartures } from "../../../../src/multicast/protocol/views/lasting_outbox.ts";
+import { listDepartures } from "../../../../src/multicast/protocol/views/view_sync_outbox.ts";
 import type { Member, View } from "../../../../src/multicast/protocol/views/view.ts";
 
 function member(id: number, incarnation = 0): Member {

@@ -3,9 +3,9 @@
  * network and the processes.
  */
 
-import { DueQueue } from "../../../../src/core/protocol/due_queue.ts";
-import type { Millis, Order } from "../../../../src/core/protocol/process.ts";
-import { Random } from "../../../../src/core/protocol/random.ts";
+import { DueQueue } from "../../../../src/base/due_queue.ts";
+import type { Millis, Order } from "../../../../src/base/process.ts";
+import { Random } from "../../../../src/base/random.ts";
 import {
   Frame,
   type FrameOutbox,
@@ -15,7 +15,7 @@ import {
   type ViewSyncEvent,
   ViewSyncGroup,
   type ViewSyncOutbox,
-} from "../../../../src/multicast/protocol/views/lasting_group.ts";
+} from "../../../../src/multicast/protocol/views/view_sync_group.ts";
 import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../../../src/multicast/protocol/views/view_messages.ts";
 import { DatagramReader } from "../../../../src/multicast/wire/datagram_reader.ts";

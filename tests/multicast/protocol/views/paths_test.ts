@@ -1,8 +1,8 @@
 /** Paths that fail in one direction, and long ones. */
 
 import assert from "node:assert/strict";
-import { ORDERS } from "../../../../src/core/protocol/process.ts";
-import { Random } from "../../../../src/core/protocol/random.ts";
+import { ORDERS } from "../../../../src/base/process.ts";
+import { Random } from "../../../../src/base/random.ts";
 import { World } from "./members_world.ts";
 
 for (const size of [3, 5, 9]) {

@@ -1,7 +1,7 @@
 /** A majority dies at once, and the survivors continue. */
 
 import assert from "node:assert/strict";
-import { Random } from "../../../../src/core/protocol/random.ts";
+import { Random } from "../../../../src/base/random.ts";
 import { effort } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 

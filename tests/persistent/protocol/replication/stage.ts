@@ -1,6 +1,6 @@
 /** Coordinators on scripted servers, in virtual time. */
 
-import type { Millis } from "../../../../src/core/protocol/process.ts";
+import type { Millis } from "../../../../src/base/process.ts";
 import type { CoordinatorOutbox } from "../../../../src/persistent/protocol/message_log.ts";
 import type { Reply, Request } from "../../../../src/persistent/protocol/messages.ts";
 import type { Leader } from "../../../../src/persistent/protocol/replication/entries.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Flight, TracedFault } from "../../../../src/core/history/network_trace.ts";
+import type { Flight, TracedFault } from "../../../../src/history/network_trace.ts";
 import { createScene } from "../../../../src/report/model/scene.ts";
 import { orderSteps } from "../../../../src/report/model/steps/order_steps.ts";
 import type { OrderReport, ReportedVerdict } from "../../../../src/report/report_data.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { selfCommand } from "../../../../src/core/host/self_command.ts";
-import { guardArgs } from "../../../../src/token_ring/host/guard/guard_channel.ts";
+import { selfCommand } from "../../../../src/os/self_command.ts";
+import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
 import { guardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
 import { ioTest } from "../../../permissions.ts";
 

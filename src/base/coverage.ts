@@ -1,0 +1,35 @@
+/**
+ * Coverage points mark branches of a protocol that simulation campaigns should reach, such as the
+ * merge of a full table. A campaign lists the points that it never hit, because those branches went
+ * untested.
+ *
+ * A coverage point is only a counter. No protocol reads it, so it can't affect behaviour.
+ *
+ * ```ts
+ * import { CoveragePoint } from "./coverage.ts";
+ *
+ * const TABLE_FULL = new CoveragePoint("the table was full");
+ * TABLE_FULL.hit();
+ * console.assert(TABLE_FULL.times === 1);
+ * ```
+ *
+ * @module
+ */
+
+export class CoveragePoint {
+  /** Describes the event in the past tense, without a full stop. */
+  readonly what: string;
+  #hits = 0;
+
+  constructor(what: string) {
+    this.what = what;
+  }
+
+  get hits(): number {
+    return this.#hits;
+  }
+
+  hit(): void {
+    this.#hits++;
+  }
+}

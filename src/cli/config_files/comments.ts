@@ -1,0 +1,183 @@
+/**
+ * Distinguishes comments from data in a table. Users type `#` to start a comment, but a spreadsheet
+ * saves `#42` and `Team #3` without quotes.
+ *
+ * With a separator other than whitespace, `#` is data
+ *
+ * - before a digit, in a free-text column, or
+ * - if the row is valid only with the text that follows.
+ *
+ * At the start of a line, `#` is data only in a row that looks like a spreadsheet's: see
+ * `hashStartsEntry`.
+ *
+ * Everywhere else it starts a comment. A comment that looks like data causes a warning.
+ */
+
+import { quote } from "../quote.ts";
+import type { FileSchema } from "./file_schema.ts";
+import {
+  findHashes,
+  nonEmptyCells,
+  parseRow,
+  type Row,
+  type Separator,
+  splitCells,
+  trim,
+} from "./rows.ts";
+
+/** Reports ignored input, in one line that starts with file and line. */
+export type Warn = (message: string) => void;
+
+export interface Layout {
+  readonly separator: Separator;
+  /** The column names. */
+  readonly names: readonly string[];
+  /** Whether a header line gives the separator and the names. Otherwise they are guessed. */
+  readonly hasHeader: boolean;
+  /** Whether the file's other rows, if any, use this separator too. */
+  readonly isSeparatorShared: boolean;
+  readonly isEntry: (row: Row) => boolean;
+}
+
+export interface StrippedLine {
+  readonly row: Row;
+  /** Whether the comment may have been meant as data. */
+  readonly isAmbiguous: boolean;
+}
+
+/** Limits how many `#` in a line are tried as data, because each costs one parse of the line. */
+const MAX_HASHES = 8;
+
+/**
+ * Matches a line with only separators or table borders before `#`, or one that starts with `//`.
+ */
+const COMMENT_LINE = /^(?:([\s,;|+-]*)#|\s*\/\/)/;
+
+export function stripComment<Field extends string>(
+  raw: string,
+  line: number,
+  layout: Layout,
+  schema: FileSchema<Field>,
+): StrippedLine {
+  const match = COMMENT_LINE.exec(raw);
+  const isData = match === null || hashStartsEntry(raw, line, match, layout, schema);
+  if (!isData) {
+    const isAmbiguous = mayBeEntry(raw, line, match, layout, schema);
+    return { row: parseRow(raw, line, match[1]?.length ?? 0), isAmbiguous };
+  }
+  const hashes = findHashes(raw, layout.separator)
+    .filter((at) => at >= (match?.[0].length ?? 0)).take(MAX_HASHES + 1).toArray();
+  if (hashes.length === 0) return { row: parseRow(raw, line, raw.length), isAmbiguous: false };
+  const ends = hashes.length > MAX_HASHES ? hashes : [...hashes, raw.length];
+  const rows = (layout.separator === " " ? [ends[0]!] : ends)
+    .filter((end) => end === ends.at(-1) || !isNumberInText(raw, end, layout, schema))
+    .map((end) => parseRow(raw, line, end));
+  const row = rows.length === 1 ? rows[0]! : rows.find(layout.isEntry) ?? rows[0]!;
+  return { row, isAmbiguous: mayTruncateData(row, layout, schema) };
+}
+
+/** Returns the warning for a comment that may have been meant as data. */
+export function describeAmbiguousComment({ line, comment }: Row, fileName: string): string {
+  return `${fileName}:${line}: ${
+    quote(trim(comment))
+  } is treated as a comment: if it isn't one, put ` +
+    "its value in quotes";
+}
+
+/**
+ * Returns the warning for free text that ends in a separator, which may or may not belong to it.
+ */
+export function describeTrailingSeparator(text: string, line: number, fileName: string): string {
+  return `${fileName}:${line}: the "${text.at(-1)}" at the end is treated as part of the value: ` +
+    "remove it, or put the value in quotes";
+}
+
+/** Whether a comment has no space after its `#`, as in `#3`. */
+export function lacksSpaceAfterHash(comment: string): boolean {
+  return /^#[^\s#]/.test(comment);
+}
+
+/**
+ * Matches `#` and an integer, unless the next comma or semicolon is followed by a space, as in
+ * prose.
+ */
+const NUMBERED_ROW = /^#\d+\b(?![^,;|\t]*[,;] )/;
+
+/**
+ * Whether a leading `#` is part of the first value, as in `#42,echo,./node`. It isn't enough that
+ * the line is a valid entry: `#2026, winter term` is a valid name and command too.
+ */
+function hashStartsEntry<Field extends string>(
+  raw: string,
+  line: number,
+  { 1: before }: RegExpExecArray,
+  layout: Layout,
+  schema: FileSchema<Field>,
+): boolean {
+  if (before === undefined || !schema.allowsLeadingHash) return false;
+  if (!layout.isSeparatorShared || !NUMBERED_ROW.test(raw.slice(before.length))) return false;
+  if (!isNumberInText(raw, before.length, layout, schema)) return false;
+  const later = findHashes(raw, layout.separator).filter((at) => at > before.length).take(
+    MAX_HASHES,
+  );
+  return [...later, raw.length].some((end) => layout.isEntry(parseRow(raw, line, end)));
+}
+
+/**
+ * Whether a whole-line comment may really be an entry whose first value starts with the comment
+ * marker.
+ */
+function mayBeEntry<Field extends string>(
+  raw: string,
+  line: number,
+  { 0: start, 1: before = "" }: RegExpExecArray,
+  { separator, hasHeader, isEntry }: Layout,
+  schema: FileSchema<Field>,
+): boolean {
+  const rest = raw.slice(start.length);
+  const isDelimited = separator !== " ";
+  const { allowsLeadingHash } = schema;
+  // A row with a typo isn't a valid entry, but its number still suggests that it is data.
+  if (allowsLeadingHash && /^[\s#]*\d/.test(rest)) return true;
+  const isEntryWithoutMarker = () => isEntry(parseRow(before + rest.replace(/^#+/, ""), line));
+  if (!/^[^\s#]/.test(rest)) {
+    return allowsLeadingHash && hasHeader && isDelimited && isEntryWithoutMarker();
+  }
+  if (hasHeader && isDelimited && nonEmptyCells(raw, separator).length >= schema.columns.length) {
+    return true;
+  }
+  return (allowsLeadingHash || isDelimited || /^\d/.test(rest)) && isEntryWithoutMarker();
+}
+
+/** Whether a row's comment may really be the end of a value, or the row's last cells. */
+function mayTruncateData<Field extends string>(
+  { untrimmed, comment }: Row,
+  layout: Layout,
+  schema: FileSchema<Field>,
+): boolean {
+  const { separator, names, hasHeader } = layout;
+  if (lacksSpaceAfterHash(comment) && schema.isRestVerbatim) return true;
+  if (!hasHeader || separator === " ") return false;
+  if (/^#\d/.test(comment)) return true;
+  if (comment !== "" && schema.isText(columnAt(untrimmed, untrimmed.length, layout))) return true;
+  return nonEmptyCells(comment, separator).length > 1 &&
+    splitCells(untrimmed + comment, separator).length === names.length;
+}
+
+/** Whether a `#` precedes a digit, in a free-text column or an ignored one. */
+function isNumberInText<Field extends string>(
+  raw: string,
+  at: number,
+  layout: Layout,
+  schema: FileSchema<Field>,
+): boolean {
+  if (layout.separator === " " || !/\d/.test(raw[at + 1] ?? "")) return false;
+  const name = columnAt(raw, at, layout);
+  return schema.isText(name) || (name !== "" && schema.findField(name) === undefined);
+}
+
+/** Returns the name of the column at a position, or "" if it is unnamed. */
+function columnAt(raw: string, at: number, { separator, names }: Layout): string {
+  const before = raw.slice(0, at + 1);
+  return names[splitCells(separator === "\t" ? before : trim(before), separator).length - 1] ?? "";
+}

@@ -1,0 +1,117 @@
+/**
+ * A lenient parser for configuration files, whether written by hand or exported from a spreadsheet
+ * or a program. A file holds either a list of entries or one program's settings.
+ *
+ * ```ts
+ * import { FileKind } from "./file_schema.ts";
+ * import { readEntries } from "./config_file.ts";
+ *
+ * const kind = new FileKind({
+ *   fields: { name: ["who"], age: ["years"] },
+ *   columns: ["name", "age"],
+ *   lists: ["people"],
+ *   expected: "NAME AGE",
+ * });
+ * for (
+ *   const text of ["ada 36", "Age;Who\n36;ada", "ada: 36", '{"people": [{"who": "ada", "age": 36}]}']
+ * ) {
+ *   const [ada] = [...await readEntries(text, "people.txt", kind)];
+ *   console.assert(ada!.get("name") === "ada" && ada!.get("age") === "36", text);
+ * }
+ * ```
+ *
+ * A schema only declares the fields (`file_schema.ts`). `rows.ts` splits lines, `comments.ts`
+ * separates comments from data, `table.ts` parses lists, `settings.ts` parses settings, and
+ * `json.ts` parses both from JSON.
+ *
+ * @module
+ */
+
+import type { Warn } from "./comments.ts";
+import type { Entry, FileSchema, RawEntry } from "./file_schema.ts";
+import { parseSettings } from "./settings.ts";
+import { parseTable } from "./table.ts";
+
+export type { Warn };
+
+export interface ListOptions<Field extends string> {
+  /**
+   * Validates one entry on its own, throwing a `SyntaxError` or a `RangeError`. It is called for
+   * lines that may or may not be data, and its result is ignored.
+   */
+  readonly check?: (entry: Entry<Field>) => unknown;
+  /** Called for ignored text that may have been meant as data. */
+  readonly warn?: Warn | undefined;
+}
+
+/**
+ * Parses a list of entries lazily.
+ *
+ * @param fileName Used in error messages.
+ * @throws {SyntaxError} with file and line, on reaching an entry with a missing or unknown field.
+ */
+export async function readEntries<Field extends string>(
+  text: string,
+  fileName: string,
+  schema: FileSchema<Field>,
+  { check = () => {}, warn = () => {} }: ListOptions<Field> = {},
+): Promise<Iterable<Entry<Field>>> {
+  const isValid = (entry: RawEntry): boolean => {
+    try {
+      check(schema.entry(entry, fileName));
+      return true;
+    } catch (error) {
+      if (error instanceof SyntaxError || error instanceof RangeError) return false;
+      throw error;
+    }
+  };
+  const json = detectJson(text);
+  const found = json === null
+    ? parseTable(text, fileName, schema, { isValid, warn })
+    : (await import("./json.ts")).parseJsonEntries(json, fileName, schema);
+  return found.map((entry) => schema.entry(entry, fileName));
+}
+
+/**
+ * Parses settings: `NAME=VALUE`, `NAME: VALUE` or `NAME VALUE` in any order, a JSON object, or bare
+ * values in the order of the schema's columns. Any setting may be missing; the entry's line is the
+ * one after the last setting.
+ *
+ * @throws {SyntaxError} with file and line, if a setting is unknown or repeated.
+ */
+export async function readSettings<Field extends string>(
+  text: string,
+  fileName: string,
+  schema: FileSchema<Field>,
+  warn: Warn = () => {},
+): Promise<Entry<Field>> {
+  const json = detectJson(text);
+  const found = json === null
+    ? parseSettings(text, fileName, schema, warn)
+    : (await import("./json.ts")).parseJsonEntry(json, fileName);
+  const names = new Map<Field | undefined, string>();
+  for (const { name, value, line } of found.fields) {
+    if (value === "") throw new SyntaxError(`${fileName}:${line}: ${name} has no value`);
+    const field = schema.findField(name);
+    const other = names.get(field);
+    if (field !== undefined && other !== undefined && other !== name) {
+      throw new SyntaxError(
+        `${fileName}:${line}: ${name} means the same as ${other}: write only one`,
+      );
+    }
+    names.set(field, name);
+  }
+  return schema.entry(found, fileName);
+}
+
+/** Whitespace and comments. */
+const BEFORE_JSON = /(?:\s+|#.*|\/\/.*|\/\*[^]*?\*\/)*/y;
+
+/** Returns the text with its leading comments blanked out, or null if it isn't JSON. */
+function detectJson(text: string): string | null {
+  BEFORE_JSON.lastIndex = 0;
+  const before = BEFORE_JSON.exec(text)![0];
+  const rest = text.slice(before.length);
+  if (!/^(?:\{|\[\s*(?:\[\s*["'\d]|["'{\]]))/.test(rest)) return null;
+  return (before.replace(/[^\r\n]/g, " ") + rest).replace(/\r\n?/g, "\n");
+}

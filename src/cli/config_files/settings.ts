@@ -1,0 +1,114 @@
+/** Parses a program's settings, one per line: either named, or as bare values in a fixed order. */
+
+import {
+  describeAmbiguousComment,
+  describeTrailingSeparator,
+  lacksSpaceAfterHash,
+  type Warn,
+} from "./comments.ts";
+import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
+import { findHashes, nonEmptyCells, parseRow, type Row, splitLines, unquote } from "./rows.ts";
+import { NAMED, parseHeaderlessRow, parseNamedField } from "./table.ts";
+
+/** The comments of INI and properties files, other than `#`. */
+const COMMENT = /^(?:;|!|\/\/)\s/;
+const SECTION = /^\[[^\]]*\]$/;
+
+/**
+ * Parses settings into one entry, whose line is the one after the last setting.
+ *
+ * @throws {SyntaxError} with file and line, if there are too many bare values.
+ */
+export function parseSettings<Field extends string>(
+  text: string,
+  fileName: string,
+  schema: FileSchema<Field>,
+  warn: Warn,
+): RawEntry {
+  const all = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
+  const rows = flattenColumns(all.filter(({ text }) => text !== "" && !COMMENT.test(text)));
+  const line = (rows.at(-1)?.line ?? 0) + 1;
+  const named = parseNamedSettings(rows, schema);
+  const fields = named ?? parsePositionalSettings(rows, fileName, schema);
+  const textLines = new Set(
+    fields.filter(({ name }) => schema.isText(name)).map(({ line }) => line),
+  );
+  const cutTexts = rows.filter(({ line, comment }) =>
+    textLines.has(line) && lacksSpaceAfterHash(comment)
+  );
+  // Among bare values, `#42` may be a value. Skipping it would shift all later ones.
+  const hiddenValues = named !== null || schema.texts.length === 0
+    ? []
+    : all.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
+  for (const row of [...hiddenValues, ...cutTexts]) warn(describeAmbiguousComment(row, fileName));
+  for (const { line, text } of rows) {
+    if (textLines.has(line) && /[,;]$/.test(text)) {
+      warn(describeTrailingSeparator(text, line, fileName));
+    }
+  }
+  return { line, text: "", fields };
+}
+
+/** Parses named settings. Returns null if the rows are bare values. */
+function parseNamedSettings<Field extends string>(
+  all: readonly Row[],
+  schema: FileSchema<Field>,
+): readonly RawField[] | null {
+  const rows = all.filter(({ text }) => !SECTION.test(text));
+  const settings = rows.map((row) => parseSetting(row, schema));
+  // A bare value may look like a setting too: `member:1` is an ID.
+  const isNamed = !settings.includes(null) || rows.every(({ text }) => /=|:(?:\s|$)/.test(text));
+  if (rows.length === 0 || !isNamed) return null;
+  return rows.map(({ text, line }, i) =>
+    settings[i] ?? { name: /^[^\s=:]*/.exec(text)![0], value: text, line }
+  );
+}
+
+/** Parses bare values, either one per line or all on one line. */
+function parsePositionalSettings<Field extends string>(
+  rows: readonly Row[],
+  fileName: string,
+  schema: FileSchema<Field>,
+): readonly RawField[] {
+  if (rows.length === 1) {
+    return parseHeaderlessRow(rows[0]!, schema).filter(({ value }) => value !== "");
+  }
+  const more = rows[schema.columns.length];
+  if (more !== undefined) {
+    throw new SyntaxError(`${fileName}:${more.line}: expected the end of the file`);
+  }
+  return rows.map(({ text, line }, i) => ({
+    name: schema.columns[i]!,
+    value: unquote(text),
+    line,
+  }));
+}
+
+/** Returns null if the line doesn't start with a known name. */
+function parseSetting<Field extends string>(
+  { text, line }: Row,
+  schema: FileSchema<Field>,
+): RawField | null {
+  for (const pattern of [NAMED, /^(\S+\s+\S+)\s+(\S[^]*)$/, /^(\S+)\s+(\S[^]*)$/]) {
+    const field = parseNamedField(text, line, schema, pattern);
+    if (field !== null) return { ...field, value: unescapeProperty(field.value) };
+  }
+  return null;
+}
+
+/** Java writes `C:\logs` into a properties file as `C\:\\logs`. */
+function unescapeProperty(value: string): string {
+  return value.includes("\\:") ? value.replace(/\\(.)/g, "$1") : value;
+}
+
+/** Converts a spreadsheet's rows, which all contain a separator, to space-separated ones. */
+function flattenColumns(rows: readonly Row[]): readonly Row[] {
+  const separator = ([";", ","] as const)
+    .find((separator) => rows.every(({ text }) => text.includes(separator)));
+  if (separator === undefined) return rows;
+  return rows.map(({ untrimmed, comment, line }) => {
+    const raw = untrimmed + comment;
+    const row = parseRow(raw, line, findHashes(raw, separator).next().value);
+    return { ...row, text: nonEmptyCells(row.text, separator).join(" ") };
+  }).filter(({ text }) => text !== "");
+}

@@ -1,0 +1,346 @@
+/**
+ * Parses line-based entries: a table with a header, a table in a fixed column order, or INI-style
+ * and YAML-style blocks.
+ */
+
+import { quote } from "../quote.ts";
+import { describeAmbiguousComment, type Layout, stripComment, type Warn } from "./comments.ts";
+import type { FileSchema, RawEntry, RawField } from "./file_schema.ts";
+import {
+  findHashes,
+  nonEmptyCells,
+  parseRow,
+  type Row,
+  type Separator,
+  SEPARATORS,
+  splitCells,
+  splitFirstCells,
+  splitLines,
+  splitPair,
+  trim,
+  unquote,
+} from "./rows.ts";
+
+/** The most lines that may precede the header. */
+const MAX_LINES_ABOVE_HEADER = 5;
+
+/** The line that names the columns. */
+interface Header {
+  readonly names: readonly string[];
+  readonly separator: Separator;
+  /** One-based. */
+  readonly line: number;
+}
+
+/** Callbacks of the table parser. */
+export interface TableCallbacks {
+  /** Whether an entry is valid on its own. This resolves lines that can be parsed in two ways. */
+  readonly isValid: (entry: RawEntry) => boolean;
+  readonly warn: Warn;
+}
+
+/** In UTF-16 code units. No real entry is nearly as long. */
+const ROW_LENGTH_MAX = 10_000;
+
+/**
+ * Yields the entries of a text in order.
+ *
+ * @throws {SyntaxError} with file and line, if a line is too long, or an entry precedes the header.
+ */
+export function* parseTable<Field extends string>(
+  text: string,
+  fileName: string,
+  schema: FileSchema<Field>,
+  { isValid, warn }: TableCallbacks,
+): Generator<RawEntry> {
+  const lines = splitLines(text).map((raw, i) => withinLimit(raw, i + 1, fileName));
+  const header = findHeader(lines, schema);
+  const toEntry = (row: Row): RawEntry => ({
+    ...row,
+    fields: header === null
+      ? parseHeaderlessRow(row, schema)
+      : parseRowUnderHeader(header, row, schema),
+  });
+  const isEntry = (row: Row) => isValid(toEntry(row));
+  const separators = header === null
+    ? detectSeparators(lines, schema)
+    : new Set([header.separator]);
+  const rows: Row[] = [];
+  for (const [i, raw] of lines.entries()) {
+    if (i + 1 === header?.line || !HAS_CONTENT.test(raw)) continue;
+    const separator = header?.separator ?? guessSeparator(raw, schema);
+    const layout: Layout = {
+      separator,
+      names: header?.names ?? schema.columns,
+      hasHeader: header !== null,
+      isSeparatorShared: separators.size === 0 || separators.has(separator),
+      isEntry,
+    };
+    const { row, isAmbiguous } = stripComment(raw, i + 1, layout, schema);
+    if (isAmbiguous) warn(describeAmbiguousComment(row, fileName));
+    if (!HAS_CONTENT.test(row.text)) continue;
+    if (header === null || row.line > header.line) rows.push(row);
+    else if (isEntry(row)) {
+      // Space-separated words may be either an entry or a heading.
+      const problem = `${fileName}:${row.line}: ${quote(row.text)} is above the header line`;
+      if (nonEmptyCells(row.text, header.separator).length > 1) {
+        throw new SyntaxError(`${problem}: move it below`);
+      }
+      warn(`${problem}, and is treated as a heading`);
+    }
+  }
+  if (header !== null) return yield* rows.map(toEntry);
+  const hasHeading = rows[0] !== undefined && schema.isList(rows[0].text);
+  yield* parseBlocks(hasHeading ? rows.slice(1) : rows, schema);
+}
+
+/** Doesn't match table borders such as `|---|---|`. */
+const HAS_CONTENT = /[\p{L}\p{N}]/u;
+
+/** Returns the line, dropping its comment if the line is too long with it. */
+function withinLimit(raw: string, line: number, fileName: string): string {
+  if (raw.length <= ROW_LENGTH_MAX) return raw;
+  const { text, untrimmed } = parseRow(raw, line);
+  if (!isRowText(text)) return "";
+  if (text.length <= ROW_LENGTH_MAX) return untrimmed.length <= ROW_LENGTH_MAX ? untrimmed : text;
+  const problem = `a line has at most ${ROW_LENGTH_MAX} characters: is this the right file?`;
+  throw new SyntaxError(`${fileName}:${line}: ${problem}`);
+}
+
+/**
+ * Guesses the separator of a line in a file without a header. A comment line is judged by its
+ * comment.
+ */
+function guessSeparator<Field extends string>(raw: string, schema: FileSchema<Field>): Separator {
+  const { text } = parseRow(raw, 0);
+  return detectSeparator(HAS_CONTENT.test(text) ? text : trim(raw), schema.columns.length);
+}
+
+/**
+ * Returns the separators of the lines that certainly aren't comments, in a file without a header.
+ */
+function detectSeparators<Field extends string>(
+  lines: readonly string[],
+  schema: FileSchema<Field>,
+): ReadonlySet<Separator> {
+  const rows = lines.values().map((raw) => parseRow(raw, 0).text).filter(isRowText);
+  return new Set(rows.map((text) => detectSeparator(text, schema.columns.length)));
+}
+
+/** Whether the part of a line before any `#` is a row. */
+function isRowText(text: string): boolean {
+  return HAS_CONTENT.test(text) && !text.startsWith("//");
+}
+
+/** Patterns that start a multi-line entry. */
+const HYPHEN = /^-\s+/;
+const HEAD = /^(?:\[([^[\]]+)\]|([^\s:]+)\s*:)$/;
+
+/**
+ * Yields one-line entries, and INI-style or YAML-style blocks with one field per line after
+ * `[ada]`, `ada:` or a hyphen.
+ */
+function* parseBlocks<Field extends string>(
+  rows: Iterable<Row>,
+  schema: FileSchema<Field>,
+): Generator<RawEntry> {
+  let open: Row & { readonly key: string; readonly fields: RawField[] } | null = null;
+  for (const row of rows) {
+    const text = row.text.replace(HYPHEN, "");
+    const isNew = text !== row.text;
+    const head = HEAD.exec(text);
+    const key = head?.[1] ?? head?.[2];
+    const field = key === undefined ? parseNamedField(text, row.line, schema, NAMED) : null;
+    if (open !== null && field !== null && !isNew) {
+      open.fields.push(field);
+      continue;
+    }
+    if (open !== null) yield withKey(open, schema);
+    open = null;
+    if (key !== undefined) {
+      if (!schema.isList(key)) open = { ...row, key: unquote(key), fields: [] };
+    } else if (field !== null && isNew) {
+      open = { ...row, key: "", fields: [field] };
+    } else {
+      yield { ...row, fields: parseHeaderlessRow({ ...row, text }, schema) };
+    }
+  }
+  if (open !== null) yield withKey(open, schema);
+}
+
+/**
+ * Uses an entry's key as its name, unless it has a `name` field: `{"ada": {"id": 3}}` is called
+ * ada.
+ */
+export function withKey<Field extends string>(
+  { key, line, text, fields }: RawEntry & { readonly key: string },
+  schema: FileSchema<Field>,
+): RawEntry {
+  const name = schema.columns[0]!;
+  if (key === "" || fields.some((field) => field.name.toLowerCase() === name)) {
+    return { line, text, fields };
+  }
+  const others = fields.filter((field) => schema.findField(field.name) !== name);
+  return { line, text, fields: [{ name, value: key, line }, ...others] };
+}
+
+/** Matches `port=5000`. On a line by itself, `port: 5000` is accepted too. */
+const NAMED_CELL = /^([^=]+)=(?!""$)(.+)$/;
+export const NAMED = /^([^=:]+)[=:](.*)$/;
+
+/** Parses a named field. Returns null if the text doesn't match or the name is unknown. */
+export function parseNamedField<Field extends string>(
+  text: string,
+  line: number,
+  schema: FileSchema<Field>,
+  pattern: RegExp,
+): RawField | null {
+  const [, name, value] = pattern.exec(text) ?? [];
+  if (name === undefined || value === undefined || !schema.findField(name)) return null;
+  return { name: trim(name), value: unquote(trim(value)), line };
+}
+
+function findHeader<Field extends string>(
+  lines: readonly string[],
+  schema: FileSchema<Field>,
+): Header | null {
+  let above = 0;
+  for (const [i, raw] of lines.entries()) {
+    const { text } = parseRow(raw, i + 1);
+    const isRow = isRowText(text);
+    const header = isRow || isAboveRowNumbers(lines, i) ? parseHeader(raw, i + 1, schema) : null;
+    if (header !== null && (above === 0 || header.separator !== " ")) return header;
+    if (!isRow) continue;
+    // A spreadsheet may have a heading above its header, but an entry must not be mistaken for one.
+    const hasValues = (separator: Separator) =>
+      nonEmptyCells(text.slice(0, findHashes(text, separator).next().value), separator).length > 1;
+    if (hasValues(";") || hasValues(",")) break;
+    if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > MAX_LINES_ABOVE_HEADER) break;
+  }
+  return null;
+}
+
+/**
+ * Whether a line starts with `#` as the header of a column of row numbers, as in `#,name,address`.
+ */
+function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
+  const [, separator] = /^[ |]*# *([,;|\t])/.exec(lines[i]!) ?? [];
+  if (separator === undefined) return false;
+  const next =
+    lines.slice(i + 1, i + 1 + MAX_LINES_ABOVE_HEADER).find((raw) => HAS_CONTENT.test(raw)) ?? "";
+  const header = splitCells(trim(lines[i]!), separator as Separator);
+  const cells = splitCells(trim(next), separator as Separator);
+  return /^\d+$/.test(cells[0]!) && cells.length >= header.length;
+}
+
+function parseHeader<Field extends string>(
+  raw: string,
+  line: number,
+  schema: FileSchema<Field>,
+): Header | null {
+  for (const separator of SEPARATORS) {
+    // At the end of a cell, `#` means "number": `Student #`.
+    const comment = findHashes(raw, separator).find((at) =>
+      separator === " " || !raw.slice(at + 1).replace(/^ +/, "").startsWith(separator)
+    );
+    const all = rowCells(parseRow(raw, line, comment ?? raw.length), separator);
+    // A comment that fills a cell isn't a column.
+    const cells = comment !== undefined && all.at(-1) === "" ? all.slice(0, -1) : all;
+    const end = cells.findIndex((cell) => cell.includes("=")); // "HOST REGION ROLES KEY=VALUE"
+    const names = end < 0 ? cells : cells.slice(0, end);
+    const known = new Set(names.map((name) => schema.findField(name)));
+    known.delete(undefined);
+    // "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries.
+    const isEntry = names.some((name) => /^\d|:$|^\.{0,2}\/|^--?\w/.test(name));
+    if (known.size >= schema.columns.length && !isEntry) return { names, separator, line };
+  }
+  return null;
+}
+
+function parseRowUnderHeader<Field extends string>(
+  { names, separator }: Header,
+  row: Row,
+  schema: FileSchema<Field>,
+): readonly RawField[] {
+  const cells = rowCells(row, separator);
+  const headings = names.filter((name) => name !== "");
+  const values = cells.filter((cell) => cell !== "");
+  if ((schema.isRestVerbatim ? cells : values).length < 2) return parseHeaderlessRow(row, schema);
+  // Repeated tabs may only be there to align the columns.
+  const isAligned = separator === "\t" && cells.length !== names.length &&
+    values.length === headings.length;
+  const [columns, found] = isAligned ? [headings, values] : [names, cells];
+  if (schema.isRestVerbatim && !isAligned) {
+    const text = separator === "\t" ? row.untrimmed : row.text;
+    return verbatimFields(names, splitFirstCells(text, separator, names.length), row.line);
+  }
+  const fields = columns.map((name, i) => ({ name, value: found[i] ?? "", line: row.line }));
+  return withRest(fields, found.slice(columns.length), schema);
+}
+
+function rowCells({ text, untrimmed }: Row, separator: Separator): readonly string[] {
+  return splitCells(separator === "\t" ? untrimmed : text, separator);
+}
+
+/**
+ * Parses a row in a file without a header: `ada 10.0.0.7:5000`, `ada: 10.0.0.7:5000`,
+ * `ada;10.0.0.7;5000` or `name=ada port=5000 host=10.0.0.7`.
+ */
+export function parseHeaderlessRow<Field extends string>(
+  { line, text }: Pick<Row, "line" | "text">,
+  schema: FileSchema<Field>,
+): readonly RawField[] {
+  const { columns } = schema;
+  const separator = detectSeparator(text, columns.length);
+  if (schema.isRestVerbatim) {
+    // If all cells are quoted, a spreadsheet added the last cell's quotes too.
+    const between = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
+    return verbatimFields(columns, splitFirstCells(text, between, columns.length), line);
+  }
+  const cells = nonEmptyCells(text, separator);
+  const isNamed = (cell: string) => parseNamedField(cell, line, schema, NAMED_CELL) !== null;
+  const named = cells.filter(isNamed);
+  const plain = cells.filter((cell) => !isNamed(cell));
+  const pair = columns.length === 2 && named.length < 2 ? splitPair(text) : null;
+  if (pair !== null) return columns.map((name, i) => ({ name, value: pair[i]!, line }));
+  const fields = columns.map((name, i) => ({ name, value: plain[i] ?? "", line }));
+  return withRest(fields, [...plain.slice(columns.length), ...named], schema);
+}
+
+function verbatimFields(
+  names: readonly string[],
+  cells: readonly string[],
+  line: number,
+): readonly RawField[] {
+  return names.map((name, i) => ({ name, value: cells[i] ?? "", line }));
+}
+
+/** Appends extra cells to the last field, except that `name=value` cells become separate fields. */
+function withRest<Field extends string>(
+  fields: readonly RawField[],
+  cells: readonly string[],
+  schema: FileSchema<Field>,
+): readonly RawField[] {
+  const { name, value, line } = fields.at(-1)!;
+  const named: RawField[] = [];
+  const rest = [value];
+  for (const cell of cells.flatMap((each) => nonEmptyCells(each, " "))) {
+    const field = parseNamedField(cell, line, schema, NAMED_CELL);
+    if (field !== null) named.push(field);
+    else rest.push(cell);
+  }
+  return [...fields.slice(0, -1), { name, value: rest.join(" "), line }, ...named];
+}
+
+/**
+ * Detects the separator: a bar, a comma or a semicolon, unless it occurs inside a value of a
+ * space-separated row.
+ */
+function detectSeparator(text: string, columns: number): Separator {
+  const isBetween = (separator: Separator) => {
+    const values = nonEmptyCells(text, separator);
+    return values.length >= columns &&
+      values.slice(0, columns - 1).every((value) => !/\s/.test(value));
+  };
+  return (["|", ";", ","] as const).find(isBetween) ?? " ";
+}

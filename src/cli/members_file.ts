@@ -1,0 +1,183 @@
+/**
+ * Files that list a group's members and their addresses: the machines and peers files of all
+ * commands.
+ *
+ * ```text
+ * # name   address
+ * alice    127.0.0.1:7001
+ * bob      [::1]:7002       # another comment
+ * ```
+ *
+ * `typed_files` describes the other accepted formats. This module is in the `cli` layer because
+ * names and addresses have the same syntax as on the command line.
+ *
+ * @module
+ */
+
+import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
+import { inContext, readTextFile } from "../os/files.ts";
+import { quote } from "./quote.ts";
+import { type Entry, FileSchema } from "./config_files/file_schema.ts";
+import { readEntries, type Warn } from "./config_files/config_file.ts";
+import { parseLenientAddress } from "./values/address.ts";
+import { parseName } from "./values/keywords.ts";
+
+export interface GroupMember {
+  /** Unique in the file. */
+  readonly name: string;
+  /**
+   * Unique in the file, with `localhost` counting as 127.0.0.1. Other aliases of one machine aren't
+   * detected.
+   */
+  readonly address: Address;
+}
+
+const MAX_FILE_BYTES = 2 ** 20;
+
+/** The default limit on a group's size. */
+export const MEMBERS_MAX = 200;
+
+const MEMBERS = new FileSchema({
+  fields: {
+    name: ["node", "machine", "peer", "member", "process", "id"]
+      .flatMap((word) => [word, `${word} name`, `${word} id`]),
+    address: [
+      "addr",
+      "HOST:PORT",
+      "endpoint",
+      "url",
+      "ip",
+      "IP address",
+      "ipv4",
+      "ipv6",
+    ],
+    host: ["host name", "server"],
+    port: ["port number", "udp port"],
+  },
+  columns: ["name", "address"],
+  allowsUnknownFields: true,
+  lists: ["peers", "machines", "members", "nodes", "hosts", "processes", "participants", "group"],
+  expected: "NAME HOST:PORT",
+});
+
+type MemberEntry = Entry<"name" | "address" | "host" | "port">;
+
+/** Matches text that can't be a name. */
+const ADDRESS = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
+
+/**
+ * Reads a file of at most `max` members.
+ *
+ * @throws {SyntaxError} with file and line, if the file is malformed.
+ * @throws {Error} naming the file, if it can't be read.
+ */
+export async function loadMembers(
+  path: string,
+  max = MEMBERS_MAX,
+  warn?: Warn,
+): Promise<readonly GroupMember[]> {
+  return await parseMembers(await readTextFile(path, MAX_FILE_BYTES), path, max, warn);
+}
+
+/**
+ * Parses a members file.
+ *
+ * @param fileName Used in error messages.
+ * @returns At least one member, in file order.
+ * @throws {SyntaxError} if an entry is invalid, a name or an address is repeated, or there are no
+ * members or too many. The message starts with file and line: `peers.txt:3: ...`.
+ */
+export async function parseMembers(
+  text: string,
+  fileName: string,
+  max = MEMBERS_MAX,
+  warn?: Warn,
+): Promise<readonly GroupMember[]> {
+  const members: GroupMember[] = [];
+  const taken = new Map<string, GroupMember & { readonly line: number }>(); // By name and by address.
+  let first: RawMember | undefined;
+  const check = (entry: MemberEntry) => validateMember(parseRawMember(entry), new Map());
+  for (const entry of await readEntries(text, fileName, MEMBERS, { check, warn })) {
+    const member = inContext(`${fileName}:${entry.line}`, () => {
+      const raw = parseRawMember(entry);
+      first ??= raw;
+      // A line such as `lab1 ada 5000` is ambiguous, so all lines must use the same order.
+      if (raw.isNameFirst !== first.isNameFirst) {
+        const what = raw.isNameFirst ? "name" : "address";
+        const difference = `unlike line ${first.line}, this has the ${what} first`;
+        throw new SyntaxError(`${difference}: write NAME HOST:PORT on all lines`);
+      }
+      return validateMember(raw, taken);
+    });
+    members.push(member);
+    if (members.length > max) {
+      throw new SyntaxError(`${fileName}:${entry.line}: a group has at most ${max} members`);
+    }
+  }
+  if (members.length === 0) throw new SyntaxError(`${fileName}: lists no members`);
+  return members;
+}
+
+/** A member before validation. */
+interface RawMember {
+  readonly name: string;
+  readonly address: string;
+  readonly isNameFirst: boolean;
+  readonly line: number;
+}
+
+/**
+ * Separates the name from the address, which may come first, as in `/etc/hosts`. If an entry has
+ * both an address and a host but no name, the host serves as the name.
+ */
+function parseRawMember(entry: MemberEntry): RawMember {
+  const address = entry.find("address");
+  const host = entry.find("host");
+  const port = entry.find("port");
+  const location = address ?? host ?? entry.get("address");
+  const name = entry.find("name") ?? (address && host) ?? entry.get("name");
+  const { line } = entry;
+  if (port !== undefined) return { name, address: `${location} ${port}`, isNameFirst: true, line };
+  if (/^\d+$/.test(location)) {
+    throw new SyntaxError(`expected ${MEMBERS.expected}, found ${quote(entry.text)}`);
+  }
+  const parts = location.split(/[\s,;]+/);
+  const [other, ...more] = parts.filter((word) => !/^\d+$/.test(word));
+  if (!ADDRESS.test(name) || other === undefined || more.length > 0 || ADDRESS.test(other)) {
+    return { name, address: location, isNameFirst: true, line };
+  }
+  const rest = parts.filter((word) => word !== other);
+  return { name: other, address: [name, ...rest].join(" "), isNameFirst: false, line };
+}
+
+/** Validates a member and adds it to `taken`. Throws if its name or address is already there. */
+function validateMember(
+  raw: RawMember,
+  taken: Map<string, GroupMember & { readonly line: number }>,
+): GroupMember {
+  const name = parseName(raw.name);
+  const address = parseLenientAddress(raw.address);
+  if (isUnspecified(address.host)) {
+    throw new SyntaxError(
+      `${address.host} isn't an address that others can send to: write the machine's own address`,
+    );
+  }
+  const sameName = taken.get(name);
+  if (sameName !== undefined) {
+    throw new SyntaxError(`${name} is already on line ${sameName.line}`);
+  }
+  const formatted = formatAddress(address);
+  const addressKey = ` ${formatted.toLowerCase().replace(/^localhost:/, "127.0.0.1:")}`;
+  const sameAddress = taken.get(addressKey);
+  if (sameAddress !== undefined) {
+    const other = formatAddress(sameAddress.address);
+    const same = other.toLowerCase() === formatted.toLowerCase() ? "" : `the same as ${other}, `;
+    throw new SyntaxError(
+      `${formatted} is ${same}the address of ${sameAddress.name} on line ${sameAddress.line}`,
+    );
+  }
+  const member = { name, address };
+  taken.set(name, { ...member, line: raw.line });
+  taken.set(addressKey, { ...member, line: raw.line });
+  return member;
+}

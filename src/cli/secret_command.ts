@@ -1,0 +1,78 @@
+/** `mpcomm secret`: generates the secret of a closed group. */
+
+import { merge, object } from "@optique/core/constructs";
+import type { InferValue } from "@optique/core/parser";
+import type { Command } from "./command.ts";
+import { UsageError } from "./exit_codes.ts";
+import { outputOptions, toggle } from "./options.ts";
+import { readHiddenLine } from "./terminal/hidden_line.ts";
+import type { Terminal } from "./terminal/terminal.ts";
+
+/** Shorter passphrases can be brute-forced despite the expensive key derivation. */
+const MIN_PASSPHRASE_LENGTH = 16;
+
+const parser = merge(
+  object("Options", {
+    passphrase: toggle(
+      ["--passphrase"],
+      "Derive the secret from a passphrase that the whole group knows, instead of copying the " +
+        "file. The passphrase is prompted for, or read from stdin",
+    ),
+  }),
+  outputOptions,
+);
+
+export type SecretCommandOptions = InferValue<typeof parser>;
+
+export const command: Command<SecretCommandOptions> = {
+  usage: ["secret > FILE"],
+  description: [
+    "Prints a new secret. If a group's commands get --secret-file FILE, only processes with that " +
+    "secret can take part or read the traffic. Copy the file to each machine of the group, for " +
+    "example with scp. See mpcomm help security.",
+    "If the output goes to a file, only you can read that file.",
+  ],
+  parser,
+  examples: {
+    "secret": "a new secret; add > group.key to save it",
+    "secret --passphrase": "the same secret wherever the same passphrase is typed",
+  },
+  async run({ passphrase }, terminal) {
+    const { keepOutputPrivate, newSecret } = await import("../net/secret_file.ts");
+    const typed = passphrase ? await askPassphrase(terminal) : null;
+    keepOutputPrivate();
+    const secret = newSecret(typed);
+    terminal.event({ event: "secret", secret });
+    if (!terminal.json) terminal.write(`${secret}\n`);
+    if (terminal.isStdoutTerminal) {
+      terminal.notice("Add > group.key to keep it in a file that only you can read");
+    }
+    return 0;
+  },
+};
+
+/**
+ * Reads the passphrase, with a confirmation if it is typed.
+ *
+ * @throws {UsageError} if it is missing or too short.
+ */
+async function askPassphrase(terminal: Terminal): Promise<string> {
+  const passphrase = await promptHidden("Passphrase: ", terminal);
+  if ([...passphrase].length < MIN_PASSPHRASE_LENGTH) {
+    throw new UsageError(
+      `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: take five words at random`,
+    );
+  }
+  if (terminal.isStdinTerminal && await promptHidden("Again: ", terminal) !== passphrase) {
+    throw new UsageError("the two passphrases differ");
+  }
+  return passphrase;
+}
+
+async function promptHidden(question: string, terminal: Terminal): Promise<string> {
+  if (!terminal.isStdinTerminal) return (await terminal.nextLine())?.trim() ?? "";
+  terminal.request(question);
+  const line = await readHiddenLine();
+  if (line === null) throw new UsageError("no passphrase was entered");
+  return line.trim();
+}

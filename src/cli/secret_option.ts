@@ -1,0 +1,103 @@
+/** The `--secret-file` option, with which a command takes part in a closed group. */
+
+import { object } from "@optique/core/constructs";
+import { Authenticator } from "../net/authenticator.ts";
+import { inputError, UsageError } from "./exit_codes.ts";
+import { maybe } from "./options.ts";
+import { quote } from "./quote.ts";
+import type { Terminal } from "./terminal/terminal.ts";
+import { file } from "./values/path.ts";
+
+/** The environment variable equivalent to `--secret-file`. */
+export const SECRET_VARIABLE = "MPCOMM_SECRET_FILE";
+
+/**
+ * A lab passes the secret itself to its local processes in this variable, because they couldn't
+ * read its file again if that was a pipe.
+ */
+export const LAB_SECRET_VARIABLE = "MPCOMM_LAB_SECRET";
+
+export const secretOptions = object("Closed group", secretOption());
+
+/**
+ * The bare option, for commands that accept it in only one of their forms.
+ *
+ * @param otherwise Tells the user who can take part without a secret.
+ */
+export function secretOption(otherwise = "anybody can") {
+  return {
+    secretFile: maybe(
+      "--secret-file",
+      file(),
+      "The group's secret, from mpcomm secret: only processes that have it can take part " +
+        `(default: the file in ${SECRET_VARIABLE}, if it is set; otherwise ${otherwise})`,
+    ),
+  };
+}
+
+/** Returns the path of the secret file, or undefined if the group is open. */
+export function findSecretFile(options: SecretOptions): string | undefined {
+  return options.secretFile ?? (Deno.env.get(SECRET_VARIABLE) || undefined);
+}
+
+/** The values of {@linkcode secretOptions}. */
+export interface SecretOptions {
+  readonly secretFile?: string | undefined;
+}
+
+/**
+ * Creates the process's authenticator, which warns the user about rejected peers.
+ *
+ * @throws {UsageError} if the file contains no secret.
+ */
+export async function createAuthenticator(
+  options: SecretOptions,
+  terminal: Terminal,
+): Promise<Authenticator> {
+  const line = options.secretFile === undefined ? Deno.env.get(LAB_SECRET_VARIABLE) : undefined;
+  const seal = line === undefined
+    ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
+    : (await import("../net/secret_file.ts")).sealFromLine(line);
+  return new Authenticator(seal, (reason) => {
+    terminal.event({ event: "warning", reason });
+    terminal.warn(reason);
+  });
+}
+
+/**
+ * Returns the group's secret as text, for a lab to pass to its processes, or null if the group is
+ * open.
+ *
+ * @throws {UsageError} if the file contains no secret.
+ */
+export async function loadSecretLine(
+  options: SecretOptions,
+  terminal: Terminal,
+): Promise<string | null> {
+  return await loadSecret(options, terminal, ({ readSecretLine }) => readSecretLine);
+}
+
+/** Reads the file once, since it may be a pipe. */
+async function loadSecret<Secret>(
+  options: SecretOptions,
+  terminal: Terminal,
+  reader: (files: typeof import("../net/secret_file.ts")) => (path: string) => Promise<Secret>,
+): Promise<Secret | null> {
+  const path = findSecretFile(options);
+  if (path === undefined) return null;
+  if (path.startsWith("mpcomm-secret-")) {
+    throw new UsageError("--secret-file takes the name of a file, not the secret itself");
+  }
+  // Only closed groups need to load the ciphers.
+  const files = await import("../net/secret_file.ts");
+  try {
+    const secret = await reader(files)(path);
+    if (await files.isReadableByOthers(path)) {
+      terminal.warn(`other users can read the secret in ${quote(path)}: run chmod 600 on it`);
+    }
+    return secret;
+  } catch (error) {
+    const from = options.secretFile === undefined ? ` (from ${SECRET_VARIABLE})` : "";
+    throw inputError(error, undefined, (error as Error).message + from);
+  }
+}

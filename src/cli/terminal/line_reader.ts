@@ -1,0 +1,129 @@
+/** Reads lines from a terminal, a pipe or a file. A pending read can be aborted. */
+
+import { Transcoder } from "../../os/text_source.ts";
+
+/** A source of bytes, such as `Deno.stdin`. */
+export interface ByteSource {
+  /** Resolves to the number of bytes read, or null at the end. */
+  read(buffer: Uint8Array): Promise<number | null>;
+}
+
+const BUFFER_BYTES = 4096;
+
+/** A streaming decoder like `TextDecoder`. A call without bytes flushes it. */
+export interface StreamDecoder {
+  decode(bytes?: Uint8Array, options?: { readonly stream: boolean }): string;
+}
+
+/** Turns each byte into the character with that code. */
+export const BYTE_DECODER: StreamDecoder = {
+  decode: (bytes = new Uint8Array(0)) => Reflect.apply(String.fromCharCode, null, bytes),
+};
+
+/**
+ * The default maximum line length in UTF-16 code units; the excess is dropped. It fits a command
+ * with a text of 1 MiB plus a few characters, so that an oversized text can be detected.
+ */
+export const LINE_LENGTH_MAX = 2 ** 20 + 16;
+
+/** A buffered line reader. An aborted read is resumed by the next call, so no input is lost. */
+export class LineReader {
+  readonly #source: ByteSource;
+  readonly #decoder: StreamDecoder;
+  /** Detect UTF-16 only by its byte order mark, since a line may contain any bytes. */
+  readonly #transcoder = new Transcoder("mark");
+  readonly #buffer = new Uint8Array(BUFFER_BYTES);
+  /** Text that was read but not yet returned. */
+  #rest = "";
+  readonly #lengthMax: number;
+  /** The line that {@linkcode LineReader.next} is collecting, at most `#lengthMax` long. */
+  #line = "";
+  #ended = false;
+  /** Whether the input may use a bare CR as its line ending, because no LF has been seen yet. */
+  #mayEndInCr: boolean;
+  #pending: Promise<number | null> | undefined;
+
+  /** The reader must be the source's only consumer. */
+  constructor(
+    source: ByteSource,
+    lengthMax = LINE_LENGTH_MAX,
+    decoder: StreamDecoder = new TextDecoder(),
+  ) {
+    this.#mayEndInCr = decoder !== BYTE_DECODER; // Raw bytes are passed on unchanged.
+    this.#source = source;
+    this.#decoder = decoder;
+    this.#lengthMax = lengthMax;
+  }
+
+  /**
+   * Returns the next line without its `\n` or `\r\n`, which the last line may omit. Input without
+   * any `\n` is split at `\r`. Calls must not overlap.
+   *
+   * @returns Null at the end, or if the signal is aborted; the next call then continues the
+   * unfinished line.
+   */
+  async next(signal?: AbortSignal): Promise<string | null> {
+    for (;;) {
+      const end = this.#rest.indexOf("\n");
+      this.#collect(end < 0 ? this.#rest : this.#rest.slice(0, end));
+      this.#rest = end < 0 ? "" : this.#rest.slice(end + 1);
+      if (end >= 0) return this.#take();
+      if (this.#ended && this.#mayEndInCr && this.#line.length < this.#lengthMax) {
+        this.#mayEndInCr = false;
+        this.#rest = this.#line.replaceAll("\r", "\n");
+        this.#line = "";
+        continue;
+      }
+      if (this.#ended) return this.#line === "" ? null : this.#take();
+      if (!await this.#fill(signal)) return null;
+    }
+  }
+
+  /** Waits for more input or its end. Returns false if the signal is aborted first. */
+  async #fill(signal: AbortSignal | undefined): Promise<boolean> {
+    if (signal?.aborted) return false;
+    this.#pending ??= this.#source.read(this.#buffer);
+    const size = await unlessAborted(this.#pending, signal);
+    if (size === undefined) return false;
+    this.#pending = undefined;
+    if (size === null) {
+      this.#ended = true;
+      this.#rest += this.#decoder.decode(this.#transcoder.end(), { stream: true }) +
+        this.#decoder.decode();
+    } else {
+      const bytes = this.#transcoder.push(this.#buffer.subarray(0, size));
+      this.#rest += this.#decoder.decode(bytes, { stream: true });
+    }
+    return true;
+  }
+
+  #collect(text: string): void {
+    this.#line += text.slice(0, this.#lengthMax - this.#line.length);
+  }
+
+  #take(): string {
+    const line = this.#line.replace(/\r$/, "");
+    this.#line = "";
+    this.#mayEndInCr = false;
+    return line;
+  }
+}
+
+/** Resolves to the promise's value, or to undefined if the signal is aborted first. */
+export async function unlessAborted<T>(
+  promise: Promise<T>,
+  signal: AbortSignal | undefined,
+): Promise<T | undefined> {
+  if (signal === undefined) return await promise;
+  const { promise: aborted, resolve } = Promise.withResolvers<undefined>();
+  const stop = () => {
+    promise.catch(() => {}); // The next reader will get the error.
+    resolve(undefined);
+  };
+  signal.addEventListener("abort", stop, { once: true });
+  try {
+    return await Promise.race([promise, aborted]);
+  } finally {
+    signal.removeEventListener("abort", stop);
+  }
+}

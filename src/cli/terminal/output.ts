@@ -1,0 +1,179 @@
+/**
+ * A process's stdout and stderr. All its terminals write through this class, in order and without
+ * waiting for the reader.
+ *
+ * A synchronous write to a full pipe or an unread terminal would block the event loop. So writes
+ * are asynchronous, one at a time, and run on another of Deno's threads. A write that hangs there
+ * doesn't keep the program from working or exiting.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type { ByteSource } from "./line_reader.ts";
+import { OutputQueue } from "./output_queue.ts";
+import type { Streams } from "./streams.ts";
+import { type ByteSink, writeFully, writeFullyAsync } from "./write_fully.ts";
+
+/** The abort reason of {@linkcode Output.closed} when the terminal was closed. */
+export const HANG_UP = "the terminal is gone";
+
+const SIGHUP = 1;
+const SIGPIPE = 13;
+
+const outputs = new WeakMap<Streams, Output>();
+
+export class Output {
+  readonly #streams: Streams;
+  readonly #closed = new AbortController();
+  #isWatched = false;
+  readonly #encoder = new TextEncoder();
+  /** Sinks whose reader has gone. Further output to them is dropped. */
+  readonly #closedSinks = new Set<ByteSink>();
+  /** Streams that were terminals at the start. A closed terminal doesn't report itself as one. */
+  readonly #terminals: ReadonlySet<ByteSource | ByteSink>;
+  readonly #queues = new Map<ByteSink, OutputQueue>();
+  /** Whether stdout and stderr have the same destination; undefined if unknown. */
+  readonly #isMerged: boolean | undefined;
+  /** A write error that hasn't been thrown yet. */
+  #pendingError: { readonly error: unknown } | null = null;
+
+  /** Returns the single instance for these streams. */
+  static to(streams: Streams): Output {
+    const output = outputs.get(streams) ?? new Output(streams);
+    outputs.set(streams, output);
+    return output;
+  }
+
+  private constructor(streams: Streams) {
+    this.#streams = streams;
+    const { stdin, stdout, stderr } = streams;
+    this.#terminals = new Set([stdin, stdout, stderr].filter((stream) => stream.isTerminal()));
+    this.#isMerged = this.isTerminal(stdout) === this.isTerminal(stderr) && streams.isMerged?.();
+  }
+
+  /**
+   * Aborted once stdout has no reader, with the reason {@linkcode HANG_UP} if the terminal was
+   * closed. A command that watches this signal then exits with the code for SIGPIPE or SIGHUP.
+   */
+  get closed(): AbortSignal {
+    this.#isWatched = true;
+    return this.#closed.signal;
+  }
+
+  /**
+   * Returns `code`, or the code for SIGPIPE or SIGHUP if the command stopped because its output
+   * lost its reader.
+   */
+  exitCode(code: number): number {
+    const { aborted, reason } = this.#closed.signal;
+    if (!aborted || !this.#isWatched || code > 128) return code;
+    return 128 + (reason === HANG_UP ? SIGHUP : SIGPIPE);
+  }
+
+  /** Whether the stream was a terminal at startup. */
+  isTerminal(stream: ByteSource | ByteSink): boolean {
+    return this.#terminals.has(stream);
+  }
+
+  /** Records that the terminal was closed. */
+  hangUp(): void {
+    this.#closed.abort(HANG_UP);
+  }
+
+  /**
+   * Whether the error means that the terminal's window was closed. For a file, EIO means a disk
+   * failure instead.
+   */
+  isHangUp(stream: ByteSource | ByteSink, error: unknown): boolean {
+    return this.isTerminal(stream) && (error as { code?: unknown } | null)?.code === "EIO";
+  }
+
+  /**
+   * Queues text, or writes it immediately if the sink is synchronous.
+   *
+   * @throws The sink's current or earlier error, unless that error means that the reader has gone.
+   */
+  write(sink: ByteSink, text: string | Uint8Array): void {
+    if (text.length === 0 || this.#closedSinks.has(sink)) return;
+    this.#throwPendingError();
+    const bytes = typeof text === "string" ? this.#encoder.encode(text) : text;
+    if (sink.write !== undefined) {
+      // With a common destination, writes to both streams can be batched together.
+      return this.#getQueue(sink).put(this.#isMerged ? this.#streams.stdout : sink, bytes);
+    }
+    try {
+      if (!writeFully(sink, bytes)) this.#closeSink(sink);
+    } catch (error) {
+      this.#fail(sink, error);
+      this.#throwPendingError();
+    }
+  }
+
+  /** Runs an action after all output queued for stdout so far, and before any later output. */
+  runInOrder(action: () => void): void {
+    const { stdout } = this.#streams;
+    if (stdout.write === undefined) action();
+    else this.#getQueue(stdout).call(action);
+  }
+
+  /** Returns the number of bytes queued for the sink. */
+  queuedBytes(sink: ByteSink): number {
+    return this.#queues.get(sink)?.size ?? 0;
+  }
+
+  /** Resolves once at most `bytes` are queued for the sink. */
+  async drainTo(bytes: number, sink: ByteSink): Promise<void> {
+    await this.#queues.get(sink)?.drainTo(bytes);
+  }
+
+  /**
+   * Resolves to true once all output so far is written, or to false if a reader stalls for
+   * `timeoutMs`.
+   *
+   * @throws A sink's pending error.
+   */
+  async drain(timeoutMs?: Millis): Promise<boolean> {
+    const queues = new Set(this.#queues.values());
+    const all = await Promise.all(Array.from(queues, (queue) => queue.drain(timeoutMs)));
+    this.#throwPendingError();
+    return all.every((isWritten) => isWritten);
+  }
+
+  #getQueue(sink: ByteSink): OutputQueue {
+    const known = this.#queues.get(sink);
+    if (known !== undefined) return known;
+    const [other] = this.#queues.values();
+    // Share one queue if a reader may see both streams, to preserve their order.
+    const queue = other !== undefined && this.#isMerged !== false
+      ? other
+      : new OutputQueue((sink, bytes) => this.#deliver(sink, bytes));
+    this.#queues.set(sink, queue);
+    return queue;
+  }
+
+  async #deliver(sink: ByteSink, bytes: Uint8Array): Promise<void> {
+    if (this.#closedSinks.has(sink)) return;
+    try {
+      if (!await writeFullyAsync(sink, bytes)) this.#closeSink(sink);
+    } catch (error) {
+      this.#fail(sink, error);
+    }
+  }
+
+  /** Records that the sink's reader has gone. */
+  #closeSink(sink: ByteSink, reason?: unknown): void {
+    this.#closedSinks.add(sink);
+    if (sink === this.#streams.stdout) this.#closed.abort(reason);
+  }
+
+  #fail(sink: ByteSink, error: unknown): void {
+    if (this.isHangUp(sink, error)) this.#closeSink(sink, HANG_UP);
+    else this.#pendingError = { error };
+  }
+
+  #throwPendingError(): void {
+    if (this.#pendingError === null) return;
+    const { error } = this.#pendingError;
+    this.#pendingError = null;
+    throw error;
+  }
+}

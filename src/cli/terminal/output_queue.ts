@@ -1,0 +1,142 @@
+/** An output queue, so that a slow reader never blocks the program. */
+
+import { waitAtMost } from "../../os/pause.ts";
+import type { Millis } from "../../base/process.ts";
+import type { ByteSink } from "./write_fully.ts";
+
+/**
+ * Short writes are batched up to PIPE_BUF. Linux writes that many bytes to a pipe atomically, so
+ * lines stay whole even if several processes share it.
+ */
+const CHUNK_BYTES = 4096;
+
+/**
+ * Waking the writer thread costs more than most writes, so rapid writes are batched for up to this
+ * long.
+ */
+const MAX_BATCH_DELAY_MS = 8;
+/**
+ * After this many writes, the queue probes whether a delay would batch more. It won't if the
+ * program waits for each write before it prints again.
+ */
+const PROBE_AFTER_WRITES = 100;
+
+/** Bytes for one sink that go out in a single write. */
+interface Chunk {
+  readonly sink: ByteSink;
+  /** May have spare capacity beyond `length`. */
+  readonly bytes: Uint8Array;
+  length: number;
+}
+
+/** Writes chunks in order, one at a time. */
+export class OutputQueue {
+  readonly #write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>;
+  /** Chunks to write, and actions to run between them. */
+  #entries: (Chunk | (() => void))[] = [];
+  #isWriting = false;
+  /** The total bytes queued so far, and how many of them have been written or dropped. */
+  #put = 0;
+  #done = 0;
+  #progress = Promise.withResolvers<void>();
+  /** How long to delay the next write, for batching. */
+  #batchDelayMs = 0;
+  /**
+   * Ends the delay early, because a chunk is full or a caller is waiting for the queue to drain.
+   */
+  #endDelay = () => {};
+  #writes = 0;
+  #texts = 0;
+
+  /** `write` must not reject. */
+  constructor(write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>) {
+    this.#write = write;
+  }
+
+  /** The number of queued bytes. */
+  get size(): number {
+    return this.#put - this.#done;
+  }
+
+  /** Appends a copy of the bytes. */
+  put(sink: ByteSink, bytes: Uint8Array): void {
+    const last = this.#entries.at(-1);
+    const isOpen = typeof last === "object" && last.sink === sink;
+    if (isOpen && last.length + bytes.length <= last.bytes.length) {
+      last.bytes.set(bytes, last.length);
+      last.length += bytes.length;
+    } else {
+      // A chunk that is written immediately needs no spare capacity.
+      const chunk = new Uint8Array(
+        this.#isWriting ? Math.max(CHUNK_BYTES, bytes.length) : bytes.length,
+      );
+      chunk.set(bytes);
+      this.#entries.push({ sink, bytes: chunk, length: bytes.length });
+    }
+    this.#put += bytes.length;
+    this.#texts++;
+    if (!this.#isWriting) void this.#run();
+    else if (this.size >= CHUNK_BYTES) this.#endDelay();
+  }
+
+  /** Runs an action after everything queued so far, or immediately if the queue is idle. */
+  call(action: () => void): void {
+    if (this.#isWriting) this.#entries.push(action);
+    else action();
+  }
+
+  /**
+   * Resolves to true once everything queued so far is written, or to false if the reader stalls for
+   * `timeoutMs`.
+   */
+  async drain(timeoutMs: Millis = Infinity): Promise<boolean> {
+    this.#endDelay();
+    const end = this.#put;
+    while (this.#done < end) {
+      const before = this.#done;
+      const progress = this.#progress.promise;
+      await (timeoutMs === Infinity ? progress : waitAtMost(timeoutMs, progress));
+      if (this.#done === before) return false;
+    }
+    return true;
+  }
+
+  /** Resolves once at most `bytes` are queued. */
+  async drainTo(bytes: number): Promise<void> {
+    this.#endDelay();
+    while (this.size > bytes) await this.#progress.promise;
+  }
+
+  async #run(): Promise<void> {
+    this.#isWriting = true;
+    while (this.#entries.length > 0) {
+      if (++this.#writes % PROBE_AFTER_WRITES === 0) this.#batchDelayMs ||= 1;
+      if (this.#batchDelayMs > 0) await this.#waitForBatch();
+      // Swap the array, because shifting entries off a long one takes quadratic time.
+      const entries = this.#entries;
+      this.#entries = [];
+      for (const entry of entries) {
+        if (typeof entry === "function") {
+          entry();
+          continue;
+        }
+        const { sink, bytes, length } = entry;
+        await this.#write(sink, bytes.subarray(0, length));
+        this.#done += length;
+        this.#progress.resolve();
+        this.#progress = Promise.withResolvers();
+      }
+    }
+    this.#isWriting = false;
+  }
+
+  async #waitForBatch(): Promise<void> {
+    const before = this.#texts;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#endDelay = resolve;
+    await waitAtMost(this.#batchDelayMs, promise);
+    const more = this.#texts - before;
+    if (more === 0) this.#batchDelayMs = 0;
+    else if (more > 1) this.#batchDelayMs = Math.min(MAX_BATCH_DELAY_MS, 2 * this.#batchDelayMs);
+  }
+}

@@ -1,0 +1,85 @@
+/** The output of an interactive session: a reply to each command, and notices. */
+
+import { LineBuffer } from "../../os/line_buffer.ts";
+import { NameColors } from "./name_colors.ts";
+import { printable } from "../quote.ts";
+import type { Terminal } from "./terminal.ts";
+import { wrapWords } from "./text_layout.ts";
+
+/** Prints for one node. Each protocol subclasses it with its own events. */
+export class SessionOutput {
+  /** The node's own name. */
+  readonly self: string;
+  protected readonly terminal: Terminal;
+  /** Whether a user is typing and reading at a terminal. */
+  protected readonly interactive: boolean;
+  protected readonly colors = new NameColors();
+  /** Buffers frequent lines, to avoid one write for each. Any event flushes them first. */
+  protected readonly lines = new LineBuffer();
+  #refused = 0;
+
+  constructor(terminal: Terminal, self: string) {
+    this.terminal = terminal;
+    this.self = self;
+    this.interactive = terminal.interactive;
+  }
+
+  /** The number of rejected commands. */
+  get refused(): number {
+    return this.#refused;
+  }
+
+  /** Reports a successful command. With an empty summary, only the JSON event is printed. */
+  ok(command: string, summary: string, fields: Readonly<Record<string, unknown>> = {}): void {
+    this.event({ event: "ok", command, ...fields });
+    if (summary === "") return;
+    this.terminal.print(`${this.terminal.green("ok:")} ${this.wrap(summary, "ok: ".length)}`);
+  }
+
+  /** Reports a rejected command. */
+  refuse(command: string, reason: string): void {
+    this.#refused++;
+    this.event({ event: "error", command, reason });
+    this.terminal.error(`${printable(command)}: ${reason}`);
+  }
+
+  /** Prints the reply to `help`. */
+  help(commands: { readonly help: readonly string[] }): void {
+    this.ok("help", "");
+    for (const line of commands.help) this.terminal.result(line);
+  }
+
+  /** Returns the text in the name's color, if colors are enabled. */
+  paint(text: string, name: string): string {
+    return this.terminal.colors ? this.colors.paint(text, name) : text;
+  }
+
+  /** Prints a JSON event. */
+  protected event(object: Readonly<Record<string, unknown>>): void {
+    this.flush();
+    this.terminal.event(object);
+  }
+
+  /** Prints an unsolicited, human-readable notice. */
+  protected notice(text: string): void {
+    if (this.interactive) this.terminal.print(this.wrap(text));
+    else this.terminal.notice(text);
+  }
+
+  /** Formats a chat line that starts at column `indent`. */
+  protected formatChatLine(name: string, text: string, indent = 0): string {
+    const head = `${printable(name)}:`;
+    const line = this.wrap(`${head} ${printable(text)}`, indent);
+    return this.interactive ? this.paint(head, name) + line.slice(head.length) : line;
+  }
+
+  /** Wraps text if the session is interactive. */
+  protected wrap(text: string, indent = 0): string {
+    return this.interactive ? wrapWords(text, indent, this.terminal.width) : text;
+  }
+
+  /** Prints the buffered lines. */
+  protected flush(): void {
+    if (!this.lines.isEmpty) this.terminal.write(this.lines.lend());
+  }
+}

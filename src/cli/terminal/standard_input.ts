@@ -1,0 +1,68 @@
+/**
+ * Standard input as a lab's control channel, and the check for running in the background.
+ *
+ * When a lab exits, for whatever reason, the pipe to each of its processes closes. Until then, the
+ * lab forwards Enter and Ctrl-C through that pipe, since signals don't reach other machines.
+ */
+
+import { isInBackground as isOneInBackground, listProcesses } from "../../os/process_table.ts";
+import { ownVariable } from "../../os/environment.ts";
+
+/** A lab sets this variable for its processes. */
+export const LAB_VARIABLE = "MPCOMM_LAB";
+
+/** The value of {@linkcode LAB_VARIABLE} if the lab forwards Enter. */
+export const LAB_TYPED = "typed";
+
+/**
+ * Overrides the command name in error messages. A lab sets it for its processes, because the user
+ * typed only the lab's command.
+ */
+export const TITLE_VARIABLE = "MPCOMM_TITLE";
+
+/** The bytes that a terminal sends for Ctrl-C and Enter. */
+const END_OF_TEXT = 3;
+const LINE_FEED = 10;
+
+const enter = Promise.withResolvers<void>();
+
+/**
+ * Resolves at the end of standard input if a lab started this process, and otherwise never.
+ *
+ * @param onInterrupt Called when the lab forwards Ctrl-C.
+ */
+export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
+  if (ownVariable(LAB_VARIABLE) === undefined) await new Promise(() => {});
+  const buffer = new Uint8Array(64);
+  try {
+    for (;;) {
+      const count = await Deno.stdin.read(buffer);
+      if (count === null) return;
+      const bytes = buffer.subarray(0, count);
+      if (bytes.includes(END_OF_TEXT)) onInterrupt();
+      if (bytes.includes(LINE_FEED)) enter.resolve();
+    }
+  } catch {
+    // Treat a read error as the end of the input.
+  }
+}
+
+/**
+ * Resolves when Enter is pressed at the parent lab. Returns null if no lab forwards Enter. Requires
+ * a pending call of {@linkcode stopAtEndOfInput}.
+ */
+export function labEnter(): Promise<void> | null {
+  return Deno.env.get(LAB_VARIABLE) === LAB_TYPED ? enter.promise : null;
+}
+
+/**
+ * Whether this process was started with `&`, so that reading the terminal would suspend it. False
+ * if unknown.
+ */
+export async function isInBackground(): Promise<boolean> {
+  try {
+    return isOneInBackground(await listProcesses(), Deno.pid);
+  } catch {
+    return false; // Neither /proc nor ps is available.
+  }
+}

@@ -1,0 +1,415 @@
+/**
+ * A command's output and prompts. The table shows where each method writes.
+ *
+ * | | default | `--json` | `--quiet` |
+ * |---|---|---|---|
+ * | `event` | | stdout | |
+ * | `result` | stdout | stderr | unchanged, but nothing with `--json` |
+ * | `print` | stdout | stderr | nothing |
+ * | `notice` | stderr | stderr | nothing |
+ * | `progress` | stderr, on a terminal only | the same | nothing |
+ * | `request` | stderr, on a terminal only | the same | the same |
+ * | `warn`, `error` | stderr | stderr | stderr |
+ *
+ * So `--quiet` keeps only results and errors, and `--json` keeps stdout for JSON alone. With
+ * `--log-format json`, each text on stderr is a record for log collectors, and there is no progress.
+ *
+ * @module
+ */
+
+import { styleText } from "node:util";
+import { relayedStreams } from "../lab_relay.ts";
+import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
+import { oneLine, redactLogins } from "../quote.ts";
+import { Output } from "./output.ts";
+import type { Millis } from "../../base/process.ts";
+import { type MaybeTerminal, OWN_STREAMS, type Streams, WIDTH_DEFAULT } from "./streams.ts";
+import type { ByteSink } from "./write_fully.ts";
+
+/** The formats of stderr: plain text, or one JSON object per message. */
+export const LOG_FORMATS = ["text", "json"] as const;
+
+export type LogFormat = (typeof LOG_FORMATS)[number];
+
+/** Terminal settings from the command line. */
+export interface TerminalOptions {
+  /** The prefix of errors and warnings, such as `mpcomm lab`. */
+  readonly command: string;
+  /** Print events on stdout as JSON lines, and human-readable text on stderr. */
+  readonly json?: boolean;
+  /**
+   * Whether the command writes its own data to stdout. Then text goes to stderr, and no events are
+   * printed.
+   */
+  readonly isStdoutTaken?: boolean | undefined;
+  /** Print only results and errors. */
+  readonly quiet?: boolean;
+  /** Whether to use colors. They are used on terminals only. */
+  readonly color?: boolean;
+  /** `text` by default. */
+  readonly logFormat?: LogFormat;
+  /** The process's own streams by default. */
+  readonly streams?: Streams;
+}
+
+type Style = "bold" | "dim" | "red" | "green" | "yellow";
+
+type Level = "info" | "warn" | "error";
+
+const ERASE_LINE = "\r\x1b[K";
+
+/** The most output that is queued for a reader. Further lines are dropped and counted. */
+export const MAX_QUEUED_BYTES = 16 * 2 ** 20;
+
+/**
+ * While more than this is queued, commands that support backpressure wait, and progress isn't
+ * shown.
+ */
+const HIGH_WATER_BYTES = 16_384;
+
+/** How long a forced exit waits for a stalled reader. */
+const EXIT_DRAIN_MS = 100;
+
+/** Text kept below all other terminal output, such as a line being typed. */
+export interface Footer {
+  /**
+   * Returns the escape sequences that erase the footer and move the cursor to its start, or "" if
+   * it isn't drawn.
+   */
+  erase(): string;
+  /** Returns the text and escape sequences that draw the footer. */
+  draw(): string;
+}
+
+/**
+ * A command's output, both human-readable and JSON. No method blocks on a slow reader: output is
+ * queued. When the queue is full, further lines are dropped and their number is printed instead.
+ * Commands that can apply backpressure call {@linkcode Terminal.waitForRoom}.
+ *
+ * When stdout loses its reader (`| head`, a closed terminal window), further output to it is
+ * dropped, and {@linkcode Terminal.closed} signals the command to finish. The same happens when
+ * stdin's terminal is closed.
+ */
+export class Terminal {
+  /** Whether stdout is reserved for JSON lines. */
+  readonly json: boolean;
+  readonly quiet: boolean;
+  readonly #isStdoutTaken: boolean;
+  readonly #command: string;
+  readonly #color: boolean;
+  readonly #logFormat: LogFormat;
+  readonly #streams: Streams;
+  readonly #output: Output;
+  /** The number of dropped lines not yet reported, per sink. */
+  readonly #omitted = new Map<ByteSink, number>();
+  #lines: LineReader | undefined;
+  #footer: Footer | null = null;
+  /** The progress text on the screen. It has a line to itself. */
+  #progress = "";
+
+  constructor(options: TerminalOptions) {
+    this.#command = options.command;
+    this.#isStdoutTaken = options.isStdoutTaken ?? false;
+    this.json = this.#isStdoutTaken || (options.json ?? false);
+    this.quiet = options.quiet ?? false;
+    this.#color = options.color ?? true;
+    this.#logFormat = options.logFormat ?? "text";
+    this.#streams = options.streams ?? relayedStreams() ?? OWN_STREAMS;
+    this.#output = Output.to(this.#streams);
+  }
+
+  /** See {@linkcode Output.closed}. */
+  get closed(): AbortSignal {
+    return this.#output.closed;
+  }
+
+  /** See {@linkcode Output.exitCode}. */
+  exitCode(code: number): number {
+    return this.#output.exitCode(code);
+  }
+
+  /** See {@linkcode Output.runInOrder}. */
+  runInOrder(action: () => void): void {
+    this.#output.runInOrder(action);
+  }
+
+  /** See {@linkcode Output.drain}. */
+  async drain(timeoutMs?: Millis): Promise<boolean> {
+    return await this.#output.drain(timeoutMs);
+  }
+
+  /** Exits after a brief attempt to flush the output. */
+  async exit(code: number): Promise<never> {
+    await this.drain(EXIT_DRAIN_MS).catch(() => {});
+    Deno.exit(code);
+  }
+
+  /** Resolves once the output queue has room, or the signal is aborted. */
+  async waitForRoom(signal: AbortSignal): Promise<void> {
+    const { stdout } = this.#streams;
+    if (this.#output.queuedBytes(stdout) <= HIGH_WATER_BYTES) return;
+    await unlessAborted(this.#output.drainTo(HIGH_WATER_BYTES, stdout), signal);
+  }
+
+  /** Standard input, for callers that read it themselves. */
+  get input(): ByteSource {
+    return this.#streams.stdin;
+  }
+
+  /**
+   * Whether stdin and stdout are a terminal that can move its cursor, and the output isn't JSON.
+   */
+  get interactive(): boolean {
+    const { stdin, stdout } = this.#streams;
+    if (this.json || this.#streams === OWN_STREAMS && Deno.env.get("TERM") === "dumb") return false;
+    return stdin.isTerminal() && stdout.isTerminal();
+  }
+
+  get isStdinTerminal(): boolean {
+    return this.#output.isTerminal(this.#streams.stdin);
+  }
+
+  get isStdoutTerminal(): boolean {
+    return this.#output.isTerminal(this.#streams.stdout);
+  }
+
+  get isStderrTerminal(): boolean {
+    return this.#output.isTerminal(this.#streams.stderr);
+  }
+
+  /** Checks whether stdin's terminal was closed, which counts as {@linkcode HANG_UP}. */
+  checkInput(): void {
+    if (this.isStdinTerminal && !this.#streams.stdin.isTerminal()) this.#output.hangUp();
+  }
+
+  /** The terminal's width in columns, or 80 if text doesn't go to a terminal. */
+  get width(): number {
+    if (!this.#textStream.isTerminal()) return WIDTH_DEFAULT;
+    return this.#streams.columns?.() || WIDTH_DEFAULT;
+  }
+
+  /** The maximum width of a table: that of the terminal, or unlimited for a file. */
+  get tableWidth(): number {
+    return this.#textStream.isTerminal() ? this.width : Infinity;
+  }
+
+  /** Prints an object as one line of JSON, in `--json` mode only. */
+  event(object: Readonly<Record<string, unknown>>): void {
+    if (!this.json || this.#isStdoutTaken) return;
+    this.#emit(this.#streams.stdout, `${JSON.stringify(object)}\n`);
+  }
+
+  /** Prints a line of human-readable text, except with `--quiet`. */
+  print(text: string): void {
+    if (!this.quiet) this.#printLine(this.#textStream, text);
+  }
+
+  /**
+   * Prints a line that asks the user to act. It appears only on a terminal, but even with
+   * `--quiet`.
+   */
+  request(text: string): void {
+    if (this.isStderrTerminal) this.#printLine(this.#streams.stderr, text);
+  }
+
+  /** Prints a line that isn't part of the results, except with `--quiet`. */
+  notice(text: string): void {
+    if (!this.quiet) this.#printLine(this.#streams.stderr, text);
+  }
+
+  /**
+   * Prints the command's result, such as a table. With `--json`, the events are the result, and
+   * this text goes to stderr.
+   */
+  result(text: string): void {
+    if (!(this.json && this.quiet)) this.#printLine(this.#textStream, text);
+  }
+
+  /** Prints to stdout unchanged, for byte-exact output. */
+  write(text: string | Uint8Array): void {
+    this.#emit(this.#streams.stdout, text);
+  }
+
+  /** Prints another process's output unchanged, with backpressure. */
+  async relay(to: "stdout" | "stderr", bytes: Uint8Array): Promise<void> {
+    const stream = this.#streams[to];
+    this.#clearProgress();
+    this.#output.write(stream, bytes);
+    await this.#output.drainTo(HIGH_WATER_BYTES, stream);
+  }
+
+  warn(text: string): void {
+    this.#printProblem("warn", text);
+  }
+
+  error(text: string): void {
+    this.#printProblem("error", text);
+  }
+
+  /**
+   * Shows a progress line, on a terminal only. The next call or any other output replaces it, and
+   * "" removes it.
+   */
+  progress(text: string): void {
+    const { stderr } = this.#streams;
+    if (this.quiet || !stderr.isTerminal() || this.#isLog(stderr)) return;
+    if (text === this.#progress) return;
+    this.#clearProgress();
+    if (text === "" || this.#output.queuedBytes(stderr) > HIGH_WATER_BYTES) return;
+    const waitForRoom = this.width - 1;
+    const line = [...oneLine(text)];
+    const cut = line.length <= waitForRoom
+      ? line.join("")
+      : `${line.slice(0, waitForRoom - 1).join("")}…`;
+    this.#emit(stderr, cut);
+    this.#progress = text;
+  }
+
+  /**
+   * Asks a question and waits for a line on stdin. An answer from a pipe or a file is echoed. With
+   * `--quiet`, the question is shown only if stdin is a terminal.
+   *
+   * @returns Null at the end of stdin, or if the signal is aborted.
+   */
+  async ask(question: string, signal?: AbortSignal): Promise<string | null> {
+    const { stdin } = this.#streams;
+    const isStdinTerminal = stdin.isTerminal();
+    const isStdoutTerminal = isStdinTerminal || !this.quiet;
+    if (this.#isLog(this.#textStream)) {
+      if (isStdoutTerminal) this.#printLine(this.#textStream, question);
+      return await this.nextLine(signal);
+    }
+    if (isStdoutTerminal) this.#emit(this.#textStream, `${question} `);
+    const answer = await this.nextLine(signal);
+    // The terminal echoes a typed line, but not a script's answer or the end of the input.
+    if (isStdoutTerminal && (!isStdinTerminal || answer === null)) {
+      this.#emit(this.#textStream, `${answer ?? ""}\n`);
+    }
+    return answer;
+  }
+
+  /**
+   * Waits for a line on stdin.
+   *
+   * @returns Null at the end of stdin, or if the signal is aborted.
+   */
+  async nextLine(signal?: AbortSignal): Promise<string | null> {
+    this.#lines ??= new LineReader(this.#streams.stdin);
+    try {
+      const line = await this.#lines.next(signal);
+      if (line === null && !signal?.aborted) this.checkInput();
+      if (line?.includes("\uFFFD")) {
+        this.warn("a line of stdin has characters that aren't valid UTF-8");
+      }
+      return line;
+    } catch (error) {
+      if (!this.#output.isHangUp(this.#streams.stdin, error)) throw error;
+      this.#output.hangUp();
+      return null;
+    }
+  }
+
+  /** Replaces the footer, which stays below all further output. Null removes it. */
+  setFooter(footer: Footer | null): void {
+    const erased = this.#footer?.erase() ?? "";
+    this.#footer = footer;
+    this.#output.write(this.#streams.stdout, erased + (footer?.draw() ?? ""));
+  }
+
+  refreshFooter(): void {
+    this.#emit(this.#streams.stdout, "");
+  }
+
+  /** These return the text unchanged if colors are disabled. */
+  readonly bold = (text: string): string => this.#style(this.#textStream, "bold", text);
+  readonly dim = (text: string): string => this.#style(this.#textStream, "dim", text);
+  readonly red = (text: string): string => this.#style(this.#textStream, "red", text);
+  readonly green = (text: string): string => this.#style(this.#textStream, "green", text);
+
+  /** Whether human-readable text is colored. */
+  get colors(): boolean {
+    return this.#isColored(this.#textStream);
+  }
+
+  get #textStream(): ByteSink & MaybeTerminal {
+    return this.json ? this.#streams.stderr : this.#streams.stdout;
+  }
+
+  #printProblem(level: "warn" | "error", text: string): void {
+    const { stderr } = this.#streams;
+    const line = redactLogins(oneLine(text));
+    if (this.#isLog(stderr)) return this.#printLine(stderr, line, level);
+    const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
+    this.#printLine(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);
+  }
+
+  /** Prints a line, as a JSON record if the stream is a log. */
+  #printLine(stream: ByteSink & MaybeTerminal, text: string, level: Level = "info"): void {
+    this.#emit(stream, `${this.#isLog(stream) ? this.#record(level, text) : text}\n`);
+  }
+
+  /** Whether the stream carries JSON log records. */
+  #isLog(stream: MaybeTerminal): boolean {
+    return this.#logFormat === "json" && stream === this.#streams.stderr;
+  }
+
+  #record(level: Level, message: string): string {
+    const time = new Date().toISOString();
+    return JSON.stringify({ time, level, command: this.#command, message });
+  }
+
+  #isColored(stream: MaybeTerminal): boolean {
+    return this.#color && stream.isTerminal() && !this.#isLog(stream);
+  }
+
+  #style(stream: MaybeTerminal, style: Style, text: string): string {
+    return this.#isColored(stream) ? styleText(style, text, { validateStream: false }) : text;
+  }
+
+  #clearProgress(): void {
+    if (this.#progress === "") return;
+    this.#progress = "";
+    this.#emit(this.#streams.stderr, ERASE_LINE);
+  }
+
+  #emit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): void {
+    this.#clearProgress();
+    if (!this.#tryAdmit(stream, text)) return;
+    const footer = this.#footer !== null && stream.isTerminal() ? this.#footer : null;
+    if (footer !== null) {
+      const isStdoutTerminal = typeof text === "string" ? text : new TextDecoder().decode(text);
+      text = footer.erase() + isStdoutTerminal + footer.draw();
+    }
+    this.#output.write(stream, text);
+  }
+
+  /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
+  #tryAdmit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
+    const omitted = this.#omitted.get(stream);
+    if (omitted === undefined && this.#output.queuedBytes(stream) <= MAX_QUEUED_BYTES) return true;
+    this.#omitted.set(stream, (omitted ?? 0) + countLines(text));
+    if (omitted === undefined) void this.#resume(stream);
+    return false;
+  }
+
+  /** Reports the number of dropped lines once the queue is half empty. */
+  async #resume(stream: ByteSink & MaybeTerminal): Promise<void> {
+    await this.#output.drainTo(MAX_QUEUED_BYTES / 2, stream);
+    const lines = this.#omitted.get(stream)!;
+    this.#omitted.delete(stream);
+    if (lines === 0) return this.#emit(stream, "");
+    const note = `[${lines} ${
+      lines === 1 ? "line" : "lines"
+    } dropped: the output wasn't being read]`;
+    const isData = this.json && stream === this.#streams.stdout;
+    if (isData) this.#emit(stream, `${JSON.stringify({ event: "omitted", lines })}\n`);
+    else this.#printLine(stream, note, "warn");
+  }
+}
+
+function countLines(text: string | Uint8Array): number {
+  let lines = 0;
+  const end = typeof text === "string" ? "\n" : 10;
+  for (let at = -1; (at = text.indexOf(end as never, at + 1)) >= 0;) lines++;
+  return lines;
+}

@@ -1,0 +1,136 @@
+/**
+ * Files that describe regions and the links between them.
+ *
+ * ```text
+ * # from  to  link: one way; also used for the way back, unless that has its own line
+ * home    home    delay=0.2ms
+ * home    office  delay=12ms,jitter=3ms,loss=0.5%
+ * office  home    delay=30ms,jitter=9ms
+ * ```
+ *
+ * `typed_files` describes the other accepted formats.
+ *
+ * @module
+ */
+
+import { fileReason, inContext, readTextFile } from "../os/files.ts";
+import { combineLinks, parseLinkSpec, PERFECT_LINK } from "../net/emulation/link_spec.ts";
+import { BUILT_IN_TOPOLOGIES } from "../net/emulation/topologies.ts";
+import { createTopology, type DirectedLink, type Topology } from "../net/emulation/topology.ts";
+import { type Entry, FileSchema } from "./config_files/file_schema.ts";
+import { quote } from "./quote.ts";
+import { readEntries, type Warn } from "./config_files/config_file.ts";
+import { UsageError } from "./exit_codes.ts";
+
+/** Large enough for a full mesh of 150 regions. */
+const MAX_FILE_BYTES = 2 ** 20;
+
+/** A link's parameters, given either in separate columns or as `delay=40ms,loss=1%`. */
+const SETTINGS = ["delay", "jitter", "loss", "duplicate", "reorder"] as const;
+
+type Field = "from" | "to" | "link" | typeof SETTINGS[number];
+
+const LINKS = new FileSchema<Field>({
+  fields: {
+    from: ["source", "from region"],
+    to: ["destination", "target", "to region"],
+    link: [],
+    delay: [],
+    jitter: [],
+    loss: [],
+    duplicate: ["duplicates"],
+    reorder: [],
+  },
+  columns: ["from", "to", "link"],
+  texts: ["from", "to"],
+  lists: ["links", "topology"],
+  expected: "REGION REGION LINK, such as eu us delay=40ms",
+});
+
+/**
+ * Loads a built-in topology or a topology file. A built-in name takes precedence; `./lan` is the
+ * file.
+ *
+ * @throws {SyntaxError} with file and line, if the file is malformed.
+ * @throws {Error} if the file can't be read. If it doesn't exist, the message lists the built-in
+ * topologies.
+ */
+export async function loadTopology(nameOrFile: string, warn?: Warn): Promise<Topology> {
+  const builtIn = BUILT_IN_TOPOLOGIES.get(nameOrFile);
+  if (builtIn !== undefined) return builtIn;
+  await Deno.stat(nameOrFile).catch((error) => {
+    if (!(error instanceof Deno.errors.NotFound)) {
+      throw new Error(`${nameOrFile}: ${fileReason(error)}`, { cause: error });
+    }
+    const names = [...BUILT_IN_TOPOLOGIES.keys()].join(", ");
+    throw new Error(`No topology ${quote(nameOrFile)}: name a file or one of ${names}`, {
+      cause: error,
+    });
+  });
+  const text = await readTextFile(nameOrFile, MAX_FILE_BYTES);
+  return await parseTopology(text, nameOrFile, warn);
+}
+
+/**
+ * Parses lines of `REGION REGION LINK`. See {@linkcode parseLinkSpec} for LINK.
+ *
+ * @param fileName Used in error messages, and as the topology's name.
+ * @throws {SyntaxError} if a line is invalid, a pair is repeated or missing, or the file has no
+ * region. The message starts with the file, and the line if one applies: `topology.txt:3: ...`.
+ */
+export async function parseTopology(
+  text: string,
+  fileName: string,
+  warn?: Warn,
+): Promise<Topology> {
+  const links = new Map<string, DirectedLink & { readonly line: number }>();
+  for (const entry of await readEntries(text, fileName, LINKS, { check: readLink, warn })) {
+    const { line } = entry;
+    const link = inContext(`${fileName}:${line}`, () => readLink(entry));
+    const pair = `${link.from} ${link.to}`;
+    const earlier = links.get(pair);
+    if (earlier !== undefined) {
+      throw new SyntaxError(`${fileName}:${line}: ${pair} is already on line ${earlier.line}`);
+    }
+    links.set(pair, { ...link, line });
+  }
+  return inContext(fileName, () => createTopology(fileName, links.values()));
+}
+
+function readLink(entry: Entry<Field>): DirectedLink {
+  const settings = SETTINGS.flatMap((name) => {
+    const value = entry.find(name);
+    return value === undefined ? [] : [`${name}=${value}`];
+  });
+  const text = [entry.find("link") ?? "", ...settings].join(" ");
+  const [comma] = /(?<!\d)\d+,\d\S*/.exec(text) ?? [];
+  if (comma !== undefined) {
+    throw new SyntaxError(`write a decimal point, not a comma, in ${quote(comma)}`);
+  }
+  const parts = text.split(/[\s,;]+/).filter((part) => part !== "");
+  if (parts.length === 0 || !parts[0]!.includes("=")) {
+    throw new SyntaxError(`expected ${LINKS.expected}, found ${quote(entry.text)}`);
+  }
+  const spec = Object.freeze(combineLinks(PERFECT_LINK, parseLinkSpec(parts.join(","))));
+  return { from: parseRegion(entry.get("from")), to: parseRegion(entry.get("to")), spec };
+}
+
+/** Returns a region's name without a trailing colon, normalized to NFC. */
+function parseRegion(text: string): string {
+  const region = text.replace(/:$/, "").normalize();
+  if (!/[\p{Cc}\p{Zl}\p{Zp}]/u.test(region)) return region;
+  throw new SyntaxError(`${quote(region)} can't be the name of a region`);
+}
+
+/**
+ * Checks that other processes will be able to read the topology too.
+ *
+ * @throws {UsageError} if it is a pipe, or a descriptor that only this process has.
+ */
+export async function checkTopologyRereadable(name: string): Promise<void> {
+  if (BUILT_IN_TOPOLOGIES.has(name)) return;
+  const info = await Deno.stat(name).catch(() => null); // Loading the file will report the error.
+  if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(name)) {
+    throw new UsageError(`--topology: ${name}: several processes read it, so save it to a file`);
+  }
+}

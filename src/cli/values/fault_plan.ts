@@ -1,0 +1,175 @@
+/**
+ * Parses scheduled faults: `2@3s`, `2@3s-5s` and `0,1/2,3,4@2s-8s`, or comma-separated lists of one
+ * kind.
+ */
+
+import type { ValueParser } from "@optique/core/valueparser";
+import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
+import type {
+  FaultPlan,
+  PlannedCut,
+  PlannedInterval,
+  PlannedMoment,
+} from "../../base/fault_plan.ts";
+import type { ProcessId } from "../../base/process.ts";
+import { quote } from "../quote.ts";
+import { valueParser } from "./value_parser.ts";
+
+/**
+ * Matches `PROCESSES@TIME`. A time never contains a comma, so a comma after it starts the next
+ * fault.
+ */
+const FAULT = /([\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
+const PROCESS = /^\d{1,3}$/;
+
+/** The option for each kind of fault. */
+export const PLAN_OPTIONS = {
+  crashes: "--crash",
+  restarts: "--restart",
+  stops: "--stop",
+  cuts: "--cut",
+} as const satisfies Record<keyof FaultPlan, string>;
+
+/** A value parser for faults at a point in time: `2@3s`, or `2,3@3s,4@5s`. */
+export function plannedMoments(): ValueParser<"sync", readonly PlannedMoment[]> {
+  return valueParser({
+    metavar: "PROCESS@TIME,...",
+    example: "2@3s",
+    parse: parseMoments,
+    format: (moments) =>
+      moments.map(({ process, atMs }) => `${process}@${formatDuration(atMs)}`).join(","),
+  });
+}
+
+/** A value parser for faults that last for an interval: `2@3s-5s`. */
+export function plannedIntervals(): ValueParser<"sync", readonly PlannedInterval[]> {
+  return valueParser({
+    metavar: "PROCESS@FROM-UNTIL,...",
+    example: "2@3s-5s",
+    parse: parseIntervals,
+    format: (intervals) =>
+      intervals.map((interval) => `${interval.process}@${formatInterval(interval)}`).join(","),
+  });
+}
+
+/** A value parser for partitions: `0,1/2,3,4@2s-8s`. */
+export function plannedCuts(): ValueParser<"sync", readonly PlannedCut[]> {
+  return valueParser({
+    metavar: "PART/PART@FROM-UNTIL,...",
+    example: "0,1/2,3,4@2s-8s",
+    parse: parseCuts,
+    format: (cuts) =>
+      cuts.map((cut) => `${cut.parts.map(String).join("/")}@${formatInterval(cut)}`).join(","),
+  });
+}
+
+/** @throws {SyntaxError} quoting the text, if it is malformed. */
+export function parseMoments(text: string): readonly PlannedMoment[] {
+  const moments = splitFaults(text, "2@3s").flatMap(([who, when]) => {
+    const atMs = parseDuration(when);
+    return parsePart(who).map((process) => ({ process, atMs }));
+  });
+  return moments.sort((a, b) => a.atMs - b.atMs);
+}
+
+/** @throws {SyntaxError} quoting the text, if it is malformed. */
+export function parseIntervals(text: string): readonly PlannedInterval[] {
+  const intervals = splitFaults(text, "2@3s-5s").flatMap(([who, when]) => {
+    const interval = parseInterval(when);
+    return parsePart(who).map((process) => ({ process, ...interval }));
+  });
+  return intervals.sort((a, b) => a.fromMs - b.fromMs);
+}
+
+/** @throws {SyntaxError} quoting the text, if it is malformed or puts a process on two sides. */
+export function parseCuts(text: string): readonly PlannedCut[] {
+  const example = "0,1/2,3,4@2s-8s";
+  const cuts = splitFaults(text, example).map(([who, when]) => {
+    const parts = who.split("/").map(parsePart);
+    if (parts.length < 2) {
+      throw new SyntaxError(`${quote(who)} has no second part: write two, such as ${example}`);
+    }
+    const all = parts.flat();
+    const twice = all.find((process, index) => all.indexOf(process) !== index);
+    if (twice !== undefined) {
+      throw new SyntaxError(`Process ${twice} appears twice in ${quote(who)}`);
+    }
+    return { parts, ...parseInterval(when) };
+  });
+  return cuts.sort((a, b) => a.fromMs - b.fromMs);
+}
+
+/**
+ * Checks that a group of this size can follow the plan.
+ *
+ * @throws {RangeError} if a process doesn't exist, is killed or stopped while it is dead, or is
+ * restarted while it is alive. The message starts with the option.
+ */
+export function checkPlan(plan: FaultPlan, processes: number): void {
+  for (const [kind, option] of Object.entries(PLAN_OPTIONS)) {
+    for (const process of affectedProcesses(plan, kind as keyof FaultPlan)) {
+      if (process < processes) continue;
+      throw new RangeError(
+        `${option}: there is no process ${process}, only 0 to ${processes - 1}; a restarted ` +
+          "process keeps its number here",
+      );
+    }
+  }
+  const steps = [
+    ...plan.crashes.map((moment) => ({ ...moment, option: PLAN_OPTIONS.crashes })),
+    ...plan.restarts.map((moment) => ({ ...moment, option: PLAN_OPTIONS.restarts })),
+    ...plan.stops.map(({ process, fromMs }) => (
+      { process, atMs: fromMs, option: PLAN_OPTIONS.stops }
+    )),
+  ].sort((a, b) => a.atMs - b.atMs);
+  const dead = new Set<ProcessId>();
+  for (const { process, atMs, option } of steps) {
+    const isRestart = option === PLAN_OPTIONS.restarts;
+    if (dead.has(process) !== isRestart) {
+      const [state, remedy] = isRestart
+        ? ["is alive", PLAN_OPTIONS.crashes]
+        : ["is dead", PLAN_OPTIONS.restarts];
+      throw new RangeError(
+        `${option}: process ${process} ${state} at ${
+          formatDuration(atMs)
+        }: use ${remedy} before that`,
+      );
+    }
+    if (isRestart) dead.delete(process);
+    else if (option === PLAN_OPTIONS.crashes) dead.add(process);
+  }
+}
+
+function affectedProcesses(plan: FaultPlan, kind: keyof FaultPlan): readonly ProcessId[] {
+  if (kind === "cuts") return plan.cuts.flatMap(({ parts }) => parts.flat());
+  return plan[kind].map(({ process }) => process);
+}
+
+function splitFaults(text: string, example: string): (readonly [who: string, when: string])[] {
+  const faults: [string, string][] = [];
+  FAULT.lastIndex = 0;
+  for (let position = 0; position < text.length; position = FAULT.lastIndex) {
+    const [, who, when] = FAULT.exec(text) ?? [];
+    if (who === undefined || when === undefined) break;
+    faults.push([who, when]);
+  }
+  if (faults.length > 0 && FAULT.lastIndex === text.length) return faults;
+  throw new SyntaxError(`expected processes and a time such as ${example}, got ${quote(text)}`);
+}
+
+function parsePart(text: string): readonly ProcessId[] {
+  return text.split(",").map((digits) => {
+    if (PROCESS.test(digits)) return Number(digits);
+    throw new SyntaxError(`${quote(digits)} in ${quote(text)} is not the number of a process`);
+  });
+}
+
+function parseInterval(text: string): Omit<PlannedInterval, "process"> {
+  const { minMs: fromMs, maxMs: untilMs } = parseDurationRange(text);
+  if (fromMs < untilMs) return { fromMs, untilMs };
+  throw new SyntaxError(`${quote(text)} is a single point in time: write a range such as 3s-5s`);
+}
+
+function formatInterval({ fromMs, untilMs }: Omit<PlannedInterval, "process">): string {
+  return `${formatDuration(fromMs)}-${formatDuration(untilMs)}`;
+}

@@ -1,0 +1,47 @@
+/** The version and commit of this build. */
+
+import config from "../../deno.json" with { type: "json" };
+
+/** The version in deno.json, such as `0.1.0`. */
+export const VERSION: string = config.version;
+
+/**
+ * `scripts/program_bundle.ts` replaces this placeholder with the commit's date and hash, or with ""
+ * if they are unknown.
+ */
+const ORIGIN: string = "@MPCOMM_COMMIT@";
+
+/** An ISO 8601 date followed by a space. */
+const DAY = /^\d{4}-\d\d-\d\d(?= )/;
+
+/**
+ * The commit date, or "" if unknown. The build date isn't used, so that builds are reproducible.
+ */
+export const COMMIT_DAY: string = DAY.exec(ORIGIN)?.[0] ?? "";
+
+const COMMIT = ORIGIN.replace(DAY, "").trimStart();
+
+/** The version and commit for reports and logs, such as `0.1.0 (commit 0123456789ab)`. */
+export const BUILD: string = withNotes(VERSION, [describeCommit(COMMIT)]);
+
+/**
+ * The version and commit as one token, such as `0.1.0+0123456789ab`. It identifies the build that a
+ * seed belongs to.
+ */
+export const SEED_VERSION: string = [VERSION, COMMIT.startsWith("@") ? "source" : COMMIT]
+  .filter((part) => part !== "").join("+").replaceAll(" ", "-");
+
+/** Returns the output of `mpcomm --version`. */
+export function versionLine(commit = COMMIT, deno = Deno.version.deno): string {
+  return withNotes(`mpcomm ${VERSION}`, [describeCommit(commit), `Deno ${deno}`]);
+}
+
+function describeCommit(commit: string): string {
+  return commit.startsWith("@") ? "from source" : commit && `commit ${commit}`;
+}
+
+/** Appends the non-empty notes in parentheses. */
+function withNotes(text: string, notes: readonly string[]): string {
+  const joined = notes.filter((note) => note !== "").join(", ");
+  return joined === "" ? text : `${text} (${joined})`;
+}

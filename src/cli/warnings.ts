@@ -1,0 +1,221 @@
+/**
+ * Warnings shared by commands.
+ *
+ * @module
+ */
+
+import type { Authenticator, Refusal, Refusals } from "../net/authenticator.ts";
+import { externalHosts, isOwnHost } from "../net/own_addresses.ts";
+import { isIP, resolveHost } from "../net/resolve.ts";
+import {
+  type Address,
+  advertisedAddress,
+  formatAddress,
+  isLoopback,
+  isUnspecified,
+  wildcardHostFor,
+} from "../base/address.ts";
+import type { Millis } from "../base/process.ts";
+import type { GroupMember } from "./members_file.ts";
+import { nameList } from "./quote.ts";
+import type { Terminal } from "./terminal/terminal.ts";
+
+/**
+ * Warns if this member's socket is bound to a loopback address that the other members can't reach,
+ * for example because `/etc/hosts` resolves its name to 127.0.1.1.
+ */
+export function warnIfBoundToLoopback(
+  host: string,
+  self: GroupMember,
+  members: readonly GroupMember[],
+  terminal: Terminal,
+): void {
+  const isElsewhere = ({ address }: GroupMember) =>
+    address.host !== self.address.host && !isLoopback(address.host);
+  if (!isLoopback(host) || !members.some(isElsewhere)) return;
+  const own = self.address.host;
+  const problem = own === host
+    ? `no other machine can reach ${host}`
+    : `${own} is ${host} here, which no other machine can reach`;
+  terminal.warn(`${problem}: in the file, give ${self.name} an address that everyone can reach`);
+}
+
+/** How long to wait for other members before hinting at wrong addresses. */
+const HINT_AFTER_MS: Millis = 10_000;
+
+/**
+ * Prints a hint, once, if no other member has appeared and the file lists only loopback addresses.
+ * The file may have been copied to other machines unchanged.
+ *
+ * @param isAlone Returns null while the answer isn't known.
+ */
+export function hintIfAlone(
+  members: readonly GroupMember[],
+  isAlone: () => boolean | null,
+  terminal: Terminal,
+  afterMs = HINT_AFTER_MS,
+): Disposable {
+  const areAllLocal = members.length > 1 &&
+    members.every(({ address }) => isLoopback(address.host));
+  const timer = areAllLocal
+    ? setInterval(() => {
+      const isStillAlone = isAlone();
+      if (isStillAlone === null) return;
+      // Check only once: a member that has appeared proves the addresses correct, even if it leaves
+      // later.
+      clearInterval(timer);
+      if (!isStillAlone) return;
+      terminal.notice(
+        "No other member has appeared yet. The file has only addresses of this machine: if the " +
+          "others run elsewhere, write the address of each machine",
+      );
+    }, afterMs)
+    : undefined;
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
+
+/** Warns if this process listens on a loopback address although its manager's address isn't one. */
+export function warnIfUnreachable(host: string, manager: Address, terminal: Terminal): void {
+  if (!isLoopback(host) || isLoopback(manager.host)) return;
+  terminal.warn(
+    `no other machine can reach ${host}: omit --listen, or give it an address that the others ` +
+      "can reach",
+  );
+}
+
+/**
+ * Warns about members that registered a loopback address although others are on other machines.
+ * They should have connected to the manager's external address.
+ */
+export async function warnAboutLoopbackMembers(
+  members: readonly { readonly name: string; readonly udp: Address }[],
+  manager: Address,
+  terminal: Terminal,
+): Promise<void> {
+  const onLoopback = members.filter(({ udp }) => isLoopback(udp.host));
+  if (onLoopback.length === 0) return;
+  // The machine's own name may resolve to loopback locally.
+  const at = await resolveHost(manager.host).catch(() => manager.host);
+  const isElsewhere = (host: string) => isIP(host) !== 0 && !isOwnHost(host);
+  if (![at, ...members.map(({ udp }) => udp.host)].some(isElsewhere)) return;
+  const host = isLoopback(at) ? externalHosts()[0] ?? "ADDRESS" : at;
+  const { udp } = onLoopback[0]!;
+  terminal.warn(
+    `other machines can't reach ${udp.host}, where ${
+      nameList(onLoopback.map(({ name }) => name))
+    } ` +
+      `registered: use --manager ${formatAddress({ host, port: manager.port })} there`,
+  );
+}
+
+/** Warns if an open group listens on an address that other machines can reach. */
+export function warnIfExposed(
+  host: string,
+  authenticator: Authenticator,
+  terminal: Terminal,
+): void {
+  if (authenticator.seal !== null || isLoopback(host)) return;
+  terminal.warn(
+    `anyone who can reach ${host} can take part and read the messages: close the group with ` +
+      "--secret-file",
+  );
+}
+
+/**
+ * Prints who can reach a server at this address, and how to open it to others. The notice goes to
+ * stderr, because scripts may parse stdout, and is omitted with `--json`.
+ */
+export function printReachability(
+  listening: Address,
+  terminal: Terminal,
+  advertise?: Address,
+): void {
+  if (terminal.json) return;
+  const { host, port } = listening;
+  const listen = formatAddress({ host: wildcardHostFor(host), port });
+  if (advertise !== undefined) {
+    const condition = isLoopback(host) && !isLoopback(advertise.host)
+      ? ` only through a proxy on this machine; without one, start it with --listen ${listen}`
+      : "";
+    const address = formatAddress(advertisedAddress(listening, advertise));
+    terminal.notice(`Others reach it at ${address}${condition}`);
+  } else if (isLoopback(host)) {
+    terminal.notice(`Only this machine can reach it; for others, start it with --listen ${listen}`);
+  } else if (isUnspecified(host)) {
+    const addresses = externalAddresses({ host, port });
+    if (addresses.length === 0) return;
+    terminal.notice(`Others on its network reach it at ${addresses.join(" or ")}`);
+  }
+}
+
+/** Returns the field that `--advertise` adds to a server's `listening` event. */
+export function advertisedField(
+  listening: Address,
+  advertise: Address | undefined,
+): { readonly advertised?: string } {
+  if (advertise === undefined) return {};
+  return { advertised: formatAddress(advertisedAddress(listening, advertise)) };
+}
+
+/**
+ * Prints how to open this process's page from another machine, if the user is likely to be on one:
+ * the page listens on all addresses, or the process was started through ssh.
+ */
+export function printViewerHint(
+  { host, port }: Address,
+  path: string,
+  terminal: Terminal,
+  ssh = Deno.env.get("SSH_CONNECTION"),
+): void {
+  if (isUnspecified(host)) {
+    const urls = externalAddresses({ host, port }).map((address) => `http://${address}${path}`);
+    if (urls.length > 0) terminal.notice(`On other machines of its network: ${urls.join(" or ")}`);
+    return;
+  }
+  const [, , server] = (ssh ?? "").split(" ");
+  if (!isLoopback(host) || server === undefined) return;
+  const target = formatAddress({ host, port });
+  terminal.notice(
+    `To open it on your own machine, run there: ssh -N -L ${port}:${target} ${server}`,
+  );
+}
+
+/** Returns the external addresses of a server that listens on all addresses. */
+function externalAddresses({ host, port }: Address): readonly string[] {
+  const hosts = [...externalHosts(4), ...(host.includes(":") ? externalHosts(6) : [])];
+  return hosts.map((host) => formatAddress({ host, port }));
+}
+
+/** Returns a sentence, without a full stop, about dropped datagrams. */
+export function describeMalformed(datagrams: number): string {
+  return datagrams === 1
+    ? "1 malformed datagram was dropped"
+    : `${datagrams} malformed datagrams were dropped`;
+}
+
+/** A description of each reason for rejecting traffic. */
+export const REFUSAL_LABELS: Readonly<Record<Refusal, string>> = {
+  open: "without the secret",
+  sealed: "with a secret, although this group has none",
+  foreign: "with another secret",
+  changed: "modified in transit",
+  repeated: "repeated",
+  unmet: "from processes that may have exited",
+  returned: "reflected",
+  flood: "too many at once from unknown senders",
+  silent: "connected and silent",
+};
+
+/** Summarizes rejected traffic, or returns null if there was none. */
+export function describeRefusals(refusals: Refusals = {}): string | null {
+  const parts = Object.entries(refusals).map(([reason, count]) =>
+    `${count} ${REFUSAL_LABELS[reason as Refusal]}`
+  );
+  return parts.length === 0 ? null : `rejected: ${parts.join(", ")}`;
+}
+
+export function warnAboutMalformed(connections: number, terminal: Terminal): void {
+  if (connections === 0) return;
+  const count = connections === 1 ? "1 connection" : `${connections} connections`;
+  terminal.warn(`${count} sent malformed data`);
+}

@@ -1,0 +1,219 @@
+/**
+ * Length-prefixed framing for byte streams: a four-byte big-endian length, then that many bytes of
+ * msgpack.
+ *
+ * ```ts
+ * import { encodeFrame, FrameReader } from "./framing.ts";
+ * import { decodeValue } from "./msgpack.ts";
+ *
+ * const frame = encodeFrame({ type: "list" });
+ * const reader = new FrameReader();
+ * reader.push(frame.subarray(0, 3));
+ * console.assert(reader.read() === undefined);
+ * reader.push(frame.subarray(3));
+ * console.assert((decodeValue(reader.read()!) as { type: string }).type === "list");
+ * ```
+ *
+ * @module
+ */
+
+import { encodeValue } from "./msgpack.ts";
+import { SEALED_PROLOGUE } from "./encryption/envelope.ts";
+
+/**
+ * The default limit on a message, excluding its length field. Reading needs twice a message's size
+ * in memory, so this bounds what an attacker can make a process allocate. Larger contents are split
+ * into several messages.
+ */
+export const MAX_FRAME_BYTES = 1024 * 1024;
+
+/** Size of the length field. */
+export const HEADER_BYTES = 4;
+
+/** The prologue of an encrypted connection, read as a frame length. */
+const SEALED_LENGTH = readFrameLength(new TextEncoder().encode(SEALED_PROLOGUE));
+
+/**
+ * The capacity that an idle reader keeps, which is enough for a steady stream. A larger buffer is
+ * freed.
+ */
+const IDLE_CAPACITY_BYTES = 256 * 1024;
+
+/**
+ * Encodes one message as a newly allocated frame.
+ *
+ * @throws {TypeError} if the value isn't made of null, booleans, numbers, strings, `Uint8Array`s,
+ * arrays and plain objects.
+ * @throws {RangeError} if the message is larger than `maxFrameBytes`.
+ */
+export function encodeFrame(value: unknown, maxFrameBytes = MAX_FRAME_BYTES): Uint8Array {
+  return frameBody(encodeBody(value, maxFrameBytes));
+}
+
+/**
+ * Encodes many messages into one buffer, which costs much less than a buffer each.
+ *
+ * @throws Like {@linkcode encodeFrame}.
+ */
+export function encodeFrames(values: readonly unknown[]): Uint8Array {
+  let frames = new Uint8Array(0);
+  let length = 0;
+  for (const value of values) {
+    const body = encodeBody(value, MAX_FRAME_BYTES);
+    const end = length + HEADER_BYTES + body.length;
+    if (end > frames.length) {
+      const before = frames.subarray(0, length);
+      frames = new Uint8Array(Math.max(end, 2 * frames.length));
+      frames.set(before);
+    }
+    writeFrameLength(frames, body.length, length);
+    frames.set(body, length + HEADER_BYTES);
+    length = end;
+  }
+  return frames.subarray(0, length);
+}
+
+function encodeBody(value: unknown, maxFrameBytes: number): Uint8Array {
+  const body = encodeValue(value);
+  if (body.length <= maxFrameBytes) return body;
+  throw new RangeError(`A message of ${body.length} bytes exceeds the limit of ${maxFrameBytes}`);
+}
+
+/** Frames an already encoded message, in newly allocated memory. */
+export function frameBody(body: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(HEADER_BYTES + body.length);
+  writeFrameLength(frame, body.length);
+  frame.set(body, HEADER_BYTES);
+  return frame;
+}
+
+/** Writes a frame's header at this offset; the message follows it. */
+export function writeFrameLength(bytes: Uint8Array, length: number, at = 0): void {
+  bytes[at] = length >>> 24;
+  bytes[at + 1] = length >>> 16;
+  bytes[at + 2] = length >>> 8;
+  bytes[at + 3] = length;
+}
+
+/** The length announced by the frame at this offset. */
+export function readFrameLength(bytes: Uint8Array, at = 0): number {
+  const word = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+  return word >>> 0;
+}
+
+/** Splits complete frames into views of their messages. */
+export function splitFrames(frames: Uint8Array): Uint8Array[] {
+  const bodies: Uint8Array[] = [];
+  for (let at = 0; at < frames.length; at += HEADER_BYTES + bodies.at(-1)!.length) {
+    const begin = at + HEADER_BYTES;
+    bodies.push(frames.subarray(begin, begin + readFrameLength(frames, at)));
+  }
+  return bodies;
+}
+
+/**
+ * Splits a byte stream into frames, however the stream was fragmented.
+ *
+ * Add bytes with {@linkcode push}, then call {@linkcode read} until it returns no more frames. The
+ * reader then holds less than one frame, in memory proportional to the bytes received, not to the
+ * announced length.
+ */
+export class FrameReader {
+  readonly #maxFrameBytes: number;
+  #buffer = new Uint8Array(0);
+  /** Bytes pushed but not yet read are `#buffer[#start .. #end)`. */
+  #start = 0;
+  #end = 0;
+
+  constructor(maxFrameBytes = MAX_FRAME_BYTES) {
+    this.#maxFrameBytes = maxFrameBytes;
+  }
+
+  /** Bytes of an incomplete frame. Must be 0 at the end of a stream. */
+  get pendingBytes(): number {
+    return this.#end - this.#start;
+  }
+
+  /** Whether the next bytes are the prologue of an encrypted connection rather than a frame. */
+  get isSealed(): boolean {
+    return this.pendingBytes >= HEADER_BYTES && this.#announcedLength() === SEALED_LENGTH;
+  }
+
+  /** Appends a chunk of the stream. It is copied, so the caller may reuse its buffer. */
+  push(chunk: Uint8Array): void {
+    if (this.#end + chunk.length > this.#buffer.length) this.#makeRoom(chunk.length);
+    this.#buffer.set(chunk, this.#end);
+    this.#end += chunk.length;
+  }
+
+  /**
+   * Returns a copy of the next complete message, undecoded, or undefined if more bytes are needed.
+   *
+   * @throws {RangeError} if a frame announces a length of 0 or beyond the maximum. The stream can't
+   * be resynchronized, so every later call throws too.
+   */
+  read(): Uint8Array | undefined {
+    if (!this.#hasFrame()) return undefined;
+    const from = this.#start + HEADER_BYTES;
+    return this.#take(from, from + this.#announcedLength());
+  }
+
+  /** Like {@linkcode read}, but returns all complete frames, with their headers. */
+  readAll(): Uint8Array | undefined {
+    if (!this.#hasFrame()) return undefined;
+    let end = this.#start;
+    while (end + HEADER_BYTES <= this.#end) {
+      const length = readFrameLength(this.#buffer, end);
+      const isComplete = end + HEADER_BYTES + length <= this.#end;
+      if (length === 0 || length > this.#maxFrameBytes || !isComplete) break;
+      end += HEADER_BYTES + length;
+    }
+    return this.#take(this.#start, end);
+  }
+
+  #hasFrame(): boolean {
+    if (this.pendingBytes < HEADER_BYTES) return false;
+    const length = this.#announcedLength();
+    if (length === 0) throw new RangeError("A frame announces 0 bytes");
+    if (length > this.#maxFrameBytes) {
+      throw new RangeError(
+        `A frame announces ${length} bytes, but the limit is ${this.#maxFrameBytes}`,
+      );
+    }
+    return this.pendingBytes >= HEADER_BYTES + length;
+  }
+
+  #take(from: number, end: number): Uint8Array {
+    const bytes = this.#buffer.slice(from, end);
+    this.#start = end;
+    if (end === this.#end) this.#rewind();
+    return bytes;
+  }
+
+  #announcedLength(): number {
+    return readFrameLength(this.#buffer, this.#start);
+  }
+
+  #rewind(): void {
+    this.#start = 0;
+    this.#end = 0;
+    if (this.#buffer.length > IDLE_CAPACITY_BYTES) this.#buffer = new Uint8Array(0);
+  }
+
+  /** Moves pending bytes to the front of the buffer, or of one twice as large. It reuses the buffer
+   * only if at least half of it has been read, so each byte is copied a constant number of times,
+   * whatever the size of the chunks. */
+  #makeRoom(bytes: number): void {
+    const pending = this.pendingBytes;
+    const needed = pending + bytes;
+    if (needed <= this.#buffer.length && pending <= this.#start) {
+      this.#buffer.copyWithin(0, this.#start, this.#end);
+    } else {
+      const larger = new Uint8Array(Math.max(needed, this.#buffer.length * 2, 256));
+      larger.set(this.#buffer.subarray(this.#start, this.#end));
+      this.#buffer = larger;
+    }
+    this.#start = 0;
+    this.#end = pending;
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * Validates decoded values and turns them into typed messages. Errors name the invalid field, and
+ * their texts are wire format.
+ *
+ * ```ts
+ * import { integer, messages, text } from "./validation.ts";
+ *
+ * type Greeting = { type: "hello"; name: string } | { type: "bye"; seconds: number };
+ * const decode = messages<Greeting>({
+ *   hello: { name: text(1, 64) },
+ *   bye: { seconds: integer(0, 60) },
+ * });
+ * console.assert(decode({ type: "hello", name: "Ada", extra: true }).type === "hello");
+ * ```
+ *
+ * Unknown fields are dropped, so that a later version may add some.
+ *
+ * @module
+ */
+
+import type { Address } from "../base/address.ts";
+
+/**
+ * Checks a value and returns it typed. `field` is its path, for error messages.
+ *
+ * @throws {TypeError} naming the field and what it must be.
+ */
+export type Check<T> = (value: unknown, field: string) => T;
+
+/** A check for each field of T. */
+export type Shape<T> = { readonly [Key in keyof T]-?: Check<T[Key]> };
+
+/** The shapes of a union of messages that differ in `type`, by that type. */
+export type MessageShapes<M extends { readonly type: string }> = {
+  readonly [Type in M["type"]]: Shape<Omit<Extract<M, { readonly type: Type }>, "type">>;
+};
+
+/**
+ * A string of `min` to `max` UTF-16 code units. Control characters and line breaks are rejected,
+ * because they could manipulate a terminal.
+ */
+export function text(min: number, max: number): Check<string> {
+  return (value, field) => {
+    if (typeof value !== "string" || value.length < min || value.length > max) {
+      throw invalidField(field, `a string of ${min} to ${max} characters`);
+    }
+    if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(value)) {
+      throw invalidField(field, "free of control characters");
+    }
+    return value;
+  };
+}
+
+/**
+ * Also requires that a name arrived as valid UTF-8. The decoder replaces invalid bytes with U+FFFD,
+ * which could make two names equal.
+ */
+export function inUtf8(check: Check<string>): Check<string> {
+  return (value, field) => {
+    const name = check(value, field);
+    if (name.includes("\uFFFD")) throw invalidField(field, "valid UTF-8");
+    return name;
+  };
+}
+
+/** An integer from `min` to `max`. */
+export function integer(min: number, max: number): Check<number> {
+  return (value, field) => {
+    if (!Number.isInteger(value) || (value as number) < min || (value as number) > max) {
+      throw invalidField(field, `an integer from ${min} to ${max}`);
+    }
+    return value as number;
+  };
+}
+
+/** A number from `min` to `max`, fractions allowed. */
+export function number(min: number, max: number): Check<number> {
+  return (value, field) => {
+    // Written so that NaN fails.
+    if (!(typeof value === "number" && value >= min && value <= max)) {
+      throw invalidField(field, `a number from ${min} to ${max}`);
+    }
+    return value;
+  };
+}
+
+export const boolean: Check<boolean> = (value, field) => {
+  if (typeof value !== "boolean") throw invalidField(field, "true or false");
+  return value;
+};
+
+/** A binary of at most `max` bytes, as a view on its message. */
+export function bytes(max: number): Check<Uint8Array> {
+  return (value, field) => {
+    if (!(value instanceof Uint8Array) || value.length > max) {
+      throw invalidField(field, `binary data of at most ${max} bytes`);
+    }
+    return value;
+  };
+}
+
+/** One of the given strings. */
+export function oneOf<const T extends string>(values: readonly T[]): Check<T> {
+  return (value, field) => {
+    if (!values.includes(value as T)) throw invalidField(field, `one of ${values.join(", ")}`);
+    return value as T;
+  };
+}
+
+/** Accepts null too. A missing field becomes null. */
+export function nullable<T>(check: Check<T>): Check<T | null> {
+  return (value, field) => value === undefined || value === null ? null : check(value, field);
+}
+
+/** Accepts a null or missing field, which the result omits. */
+export function optional<T>(check: Check<T>): Check<T | undefined> {
+  return (value, field) => value === undefined || value === null ? undefined : check(value, field);
+}
+
+/** An array of at most `max` elements that all pass `check`. */
+export function array<T>(check: Check<T>, max: number): Check<readonly T[]> {
+  return (value, field) => {
+    if (!Array.isArray(value) || value.length > max) {
+      throw invalidField(field, `an array of at most ${max} elements`);
+    }
+    return value.map((element, i) => check(element, `${field}[${i}]`));
+  };
+}
+
+/** A map with the fields of `shape`; others are dropped. */
+export function record<T extends object>(shape: Shape<T>): Check<T> {
+  return (value, field) => {
+    if (!isMap(value)) throw invalidField(field, "a map");
+    return pick(value, shape, `${field}.`, {});
+  };
+}
+
+/**
+ * Creates a decoder for a union of messages that differ in their field `type`. The decoder throws a
+ * TypeError that names the message and the invalid field.
+ */
+export function messages<M extends { readonly type: string }>(
+  shapes: MessageShapes<M>,
+): (value: unknown) => M {
+  const byType = new Map<unknown, Shape<object>>(Object.entries(shapes));
+  const types = [...byType.keys()].join(", ");
+  return (value) => {
+    if (!isMap(value)) throw new TypeError("A message must be a map");
+    const type = own(value, "type");
+    const shape = byType.get(type);
+    // Wire format: servers send this text, and released clients identify a server by it, including
+    // the order of the types (see `identifyServer`). Add new message types at the end.
+    if (shape === undefined) throw new TypeError(`Field type must be one of ${types}`);
+    try {
+      return pick<object>(value, shape, "", { type }) as unknown as M;
+    } catch (error) {
+      throw new TypeError(`In message ${type}: ${(error as Error).message}`);
+    }
+  };
+}
+
+/** A UDP or TCP endpoint that can be sent to, or an unspecified host with a port. The host is a
+ * name or IP literal in ASCII (an international name in its encoded form). */
+export const address: Check<Address> = record<Address>({
+  host: (value, field) => {
+    if (typeof value !== "string" || !/^[A-Za-z0-9._:%-]{1,253}$/.test(value)) {
+      throw invalidField(field, "a host name or IP address of 1 to 253 characters");
+    }
+    return value;
+  },
+  port: integer(1, 65535),
+});
+
+/** Returns the error for a failed check. */
+export function invalidField(field: string, expected: string): TypeError {
+  return new TypeError(`Field ${field} must be ${expected}`);
+}
+
+function isMap(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value) &&
+    !(value instanceof Uint8Array);
+}
+
+/** Reads the message's own field, never one inherited by every object. */
+function own(value: object, key: string): unknown {
+  return Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined;
+}
+
+/** Adds the fields of a shape to `result`. */
+function pick<T extends object>(
+  value: object,
+  shape: Shape<T>,
+  prefix: string,
+  result: Record<string, unknown>,
+): T {
+  for (const key in shape) {
+    const checked = shape[key](own(value, key), prefix + key);
+    if (checked !== undefined) result[key] = checked;
+  }
+  return result as T;
+}

@@ -1,0 +1,82 @@
+/**
+ * Communication between a lab and its comparison server. The server signals when the peers may
+ * start, and the lab supplies facts for the server's report.
+ */
+
+import { isRelayed, sendToLab } from "../../cli/lab_relay.ts";
+
+/** The environment variable with the port for the start signal. */
+export const START_PORT_VARIABLE = "MPCOMM_DOORBELL";
+
+/** Waits for the start signal, which is a connection to a local port. */
+export class StartSignalListener implements Disposable {
+  readonly #listener: Deno.TcpListener;
+  /** Resolves when the signal arrives or the port is closed. */
+  readonly signaled: Promise<void>;
+
+  constructor() {
+    this.#listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    this.signaled = this.#accept();
+  }
+
+  get port(): number {
+    return this.#listener.addr.port;
+  }
+
+  [Symbol.dispose](): void {
+    try {
+      this.#listener.close();
+    } catch {
+      // Already closed.
+    }
+  }
+
+  async #accept(): Promise<void> {
+    try {
+      (await this.#listener.accept()).close();
+    } catch {
+      // Closed before the signal arrived.
+    }
+  }
+}
+
+/** Sends the start signal to the lab that started this process, if there is one. */
+export async function sendStartSignal(): Promise<void> {
+  if (isRelayed()) return sendToLab({ type: "ring" });
+  const port = Number(Deno.env.get(START_PORT_VARIABLE));
+  if (!(port > 0)) return;
+  try {
+    (await Deno.connect({ hostname: "127.0.0.1", port })).close();
+  } catch {
+    // The lab has exited.
+  }
+}
+
+/** The environment variable with the lab's provenance. */
+export const PROVENANCE_VARIABLE = "MPCOMM_PROVENANCE";
+
+/** The lab's part of a report's provenance. */
+export interface LabProvenance {
+  /** The lab's command line. */
+  readonly command: string;
+  /** Facts about the network. */
+  readonly facts: readonly (readonly [name: string, value: string])[];
+}
+
+export function formatLabProvenance(provenance: LabProvenance): string {
+  return JSON.stringify(provenance);
+}
+
+/** Reads the provenance from the environment, or returns null if no lab started this process. */
+export function readLabProvenance(): LabProvenance | null {
+  const text = Deno.env.get(PROVENANCE_VARIABLE);
+  if (text === undefined) return null;
+  try {
+    const { command, facts } = JSON.parse(text);
+    const isFact = (fact: unknown) => Array.isArray(fact) && fact.length === 2;
+    const isValid = typeof command === "string" && Array.isArray(facts) && facts.every(isFact);
+    return isValid ? { command, facts } : null;
+  } catch {
+    return null; // The value wasn't written by a lab.
+  }
+}

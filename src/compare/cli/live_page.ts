@@ -1,0 +1,283 @@
+/** Publishes a running experiment to the live page. */
+
+import { isInBackground, labEnter } from "../../cli/terminal/standard_input.ts";
+import { isRelayed, sendToLab } from "../../cli/lab_relay.ts";
+import { untilAborted } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { htmlLive, htmlReport } from "../../report/html_report.ts";
+import { isLoopback } from "../../base/address.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { LiveMember, LiveMessage } from "../../report/live_message.ts";
+import type { ReportData } from "../../report/report_data.ts";
+import type { RunEvent } from "../../report/run_event.ts";
+import type { RunProgress } from "../host/comparison.ts";
+import { LiveServer } from "../host/live_server.ts";
+import type { RunViewer, SeenEvents } from "../host/peer_link.ts";
+import type { LiveOptions } from "./experiment_options.ts";
+import { printViewerHint, warnIfExposed } from "../../cli/warnings.ts";
+
+/** The maximum number of events per run on the live page. The report has more. */
+const MAX_EVENTS = 20_000;
+
+/** The interval between progress updates. */
+const PROGRESS_MS = 250;
+
+/** How long viewers get to receive the remaining messages when the page closes. */
+const CLOSE_TIMEOUT_MS = 5000;
+const STOPPED_CLOSE_TIMEOUT_MS = 3000;
+
+/** A run that is about to be shown. */
+export interface FollowedRun {
+  readonly order: string;
+  readonly processes: readonly LiveMember[];
+  /** The total number of messages that will be multicast. */
+  readonly messages: number;
+  /** Whether the processes keep logs; without logs, no events are shown. */
+  readonly log: boolean;
+}
+
+export class LivePage {
+  readonly #server: LiveServer;
+  readonly #terminal: Terminal;
+  readonly #waitMs: number;
+  /** The IDs of the messages that new viewers get until the experiment ends. */
+  #experimentMessages: number[] = [];
+  /** The IDs of the messages that new viewers get until the run ends. */
+  #runMessages: number[] = [];
+  #lastMembers: number | null = null;
+  /** The last published list of members. */
+  #shownMembers = "";
+  #lastProgress: number | null = null;
+  #nextProgressAt = 0;
+  #hasWaited = false;
+  #hasEnded = false;
+
+  /**
+   * Serves the page and prints its address.
+   *
+   * @throws {Error} with a one-line message that names the address, if it can't be served.
+   */
+  static async open(
+    { liveListen, liveWaitMs }: LiveOptions,
+    authenticator: Authenticator,
+    terminal: Terminal,
+  ): Promise<LivePage> {
+    const address = liveListen ?? { host: "127.0.0.1", port: 0 };
+    const server = await LiveServer.open(address, htmlLive(), {
+      requiresToken: authenticator.seal !== null,
+    });
+    if (liveListen !== undefined) warnIfExposed(liveListen.host, authenticator, terminal);
+    if (authenticator.seal !== null && !isLoopback(address.host)) {
+      terminal.warn(
+        "the live page isn't encrypted: others on the network can read its link, and open it",
+      );
+    }
+    if (isRelayed()) sendToLab({ type: "live" });
+    terminal.event({ event: "live", url: server.url });
+    terminal.result(`Watch at ${server.url}`);
+    if (!isRelayed()) printViewerHint(server.address, new URL(server.url).pathname, terminal);
+    return new LivePage(server, terminal, liveWaitMs);
+  }
+
+  private constructor(server: LiveServer, terminal: Terminal, waitMs: number) {
+    this.#server = server;
+    this.#terminal = terminal;
+    this.#waitMs = waitMs;
+  }
+
+  /**
+   * Waits for the first viewer, the timeout, Enter or the signal; the end of input doesn't count as
+   * Enter. Only the first call waits.
+   */
+  async waitForViewer(stop: AbortSignal): Promise<void> {
+    if (this.#hasWaited || this.#waitMs === 0 || this.#server.feed.readers > 0) return;
+    this.#hasWaited = true;
+    const isInteractive = this.#terminal.isStdinTerminal && !await isInBackground();
+    const over = new AbortController();
+    const timeout = AbortSignal.timeout(this.#waitMs);
+    const end = AbortSignal.any([stop, timeout, over.signal]);
+    const enter = labEnter() ?? (isInteractive ? untilEnter(this.#terminal, end) : null);
+    this.#terminal.print(
+      enter === null
+        ? "Starting when somebody opens the page"
+        : "Starting when somebody opens the page or presses Enter",
+    );
+    await Promise.race([
+      this.#server.feed.firstReader,
+      untilAborted(end),
+      ...(enter === null ? [] : [enter]),
+    ]);
+    over.abort();
+    if (timeout.aborted && !stop.aborted) {
+      this.#terminal.print("Nobody has opened the page: starting anyway");
+    }
+  }
+
+  /** Publishes the start of an experiment. */
+  startExperiment(experiment: {
+    readonly orders: readonly string[];
+    readonly wanted: number | null;
+    readonly messagesPerPeer: number;
+    readonly senders: number | null;
+  }): void {
+    this.#forgetExperiment();
+    this.#retain({ type: "begin", ...experiment });
+  }
+
+  /** Publishes the members that have registered so far. */
+  members(members: readonly LiveMember[]): void {
+    const message = {
+      type: "members",
+      members: members.map(({ name, region }) => ({ name, region })),
+    } as const;
+    const text = JSON.stringify(message);
+    if (this.#lastMembers !== null && text === this.#shownMembers) return;
+    this.#shownMembers = text;
+    this.#lastMembers = this.#replace(this.#lastMembers, message);
+  }
+
+  /** Publishes the start of a run, and returns the receiver for its events. */
+  order({ order, processes, messages, log }: FollowedRun): RunViewer {
+    this.#forgetRun();
+    const startAt = Date.now();
+    this.#retain({
+      type: "order",
+      order,
+      processes: processes.map(({ name, region }) => ({ name, region })),
+      messages,
+      maxEvents: log ? MAX_EVENTS : 0,
+    });
+    const machines: string[] = [];
+    return {
+      maxEvents: MAX_EVENTS,
+      onJoined: (process, region, machine) => {
+        if (!machines.includes(machine)) machines.push(machine);
+        const clock = machines.indexOf(machine);
+        this.#runMessages.push(this.#publish({ type: "joined", process, region, clock }));
+      },
+      onReturned: (process, formerly, { name, region }) => {
+        this.#runMessages.push(
+          this.#publish({ type: "returned", process, formerly, name, region }),
+        );
+      },
+      onEvents: (process, events) => this.#events(process, events, startAt),
+      onView: (process, { after, restored, number, members, left, since, at }) => {
+        const record = { after, restored, number, members, left };
+        const times = {
+          since: roundToMicroseconds(since - startAt),
+          at: roundToMicroseconds(at - startAt),
+        };
+        this.#runMessages.push(this.#publish({ type: "view", process, ...record, ...times }));
+      },
+    };
+  }
+
+  progress({ processes, slowest }: RunProgress): void {
+    const now = performance.now();
+    if (now < this.#nextProgressAt) return;
+    this.#nextProgressAt = now + PROGRESS_MS;
+    this.#lastProgress = this.#replace(this.#lastProgress, {
+      type: "progress",
+      multicast: processes.map(({ multicast }) => multicast),
+      delivered: processes.map(({ delivered }) => delivered),
+      ...(slowest === null ? {} : { slowest }),
+    });
+  }
+
+  /** Publishes the verdict of a finished run. */
+  verdict(run: RunEvent, problems: readonly string[]): void {
+    this.#retain({ type: "verdict", run, problems });
+  }
+
+  /** Publishes the report of a finished experiment. The last report ends the feed. */
+  report(report: ReportData, isLast: boolean): void {
+    this.#forgetExperiment();
+    this.#retain({ type: "report", report });
+    if (!isLast) return;
+    this.#end();
+    // New viewers get the report as a file that they can save.
+    this.#server.setPage(htmlReport(report));
+  }
+
+  /** Publishes a failure, unless the last report has been published. */
+  failure(reason: string): void {
+    if (this.#hasEnded) return;
+    this.#forgetExperiment();
+    this.#retain({ type: "failure", reason });
+  }
+
+  /** Keeps the page available until the signal, if a user is attending the terminal. */
+  async keepServing(stop: AbortSignal): Promise<void> {
+    if (!this.#terminal.isStderrTerminal || stop.aborted) return;
+    this.#terminal.request(`The report stays available at ${this.#server.url} until Ctrl-C`);
+    await untilAborted(stop);
+  }
+
+  /** Closes the page once all viewers have everything; sooner if the user has already pressed
+   * Ctrl-C. */
+  async close(stop: AbortSignal): Promise<void> {
+    this.#end();
+    await this.#server.close(stop.aborted ? STOPPED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
+  }
+
+  #events(process: number, events: SeenEvents, startAt: number): void {
+    const known = (value: number) => Number.isNaN(value) ? null : value;
+    this.#runMessages.push(this.#publish({
+      type: "events",
+      process,
+      kind: Array.from(events.kind),
+      sender: Array.from(events.sender),
+      seq: Array.from(events.seq),
+      time: Array.from(events.time, known),
+      at: Array.from(events.at, (ms) => known(roundToMicroseconds(ms - startAt))),
+    }));
+  }
+
+  #end(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#publish({ type: "end" });
+    this.#server.feed.end();
+  }
+
+  #publish(message: LiveMessage): number {
+    return this.#server.feed.publish(message);
+  }
+
+  /** Publishes a message that is retained until the experiment ends. */
+  #retain(message: LiveMessage): void {
+    this.#experimentMessages.push(this.#publish(message));
+  }
+
+  /** Publishes a message that replaces an earlier one. */
+  #replace(last: number | null, message: LiveMessage): number {
+    if (last !== null) this.#server.feed.withdraw(last);
+    return this.#publish(message);
+  }
+
+  #forgetExperiment(): void {
+    this.#forgetRun();
+    for (const id of this.#experimentMessages) this.#server.feed.withdraw(id);
+    if (this.#lastMembers !== null) this.#server.feed.withdraw(this.#lastMembers);
+    this.#experimentMessages = [];
+    this.#lastMembers = null;
+  }
+
+  #forgetRun(): void {
+    for (const id of this.#runMessages) this.#server.feed.withdraw(id);
+    if (this.#lastProgress !== null) this.#server.feed.withdraw(this.#lastProgress);
+    this.#runMessages = [];
+    this.#lastProgress = null;
+    this.#nextProgressAt = 0;
+  }
+}
+
+/** Resolves when the user presses Enter, and otherwise never. */
+async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
+  if (await terminal.nextLine(stop) === null) await new Promise(() => {});
+}
+
+/** Rounds milliseconds to microsecond precision. */
+function roundToMicroseconds(ms: number): number {
+  return Math.round(ms * 1000) / 1000;
+}

@@ -1,0 +1,119 @@
+/** Builds a report from runs that were read from a folder. */
+
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { BUILD } from "../../cli/version.ts";
+import type { OrderReport, Provenance, ReportData } from "../../report/report_data.ts";
+import type { RunEvent } from "../../report/run_event.ts";
+import { mostMulticast } from "../../multicast/checkers/measures.ts";
+import { readTrace, type RunNotes, TRACE_FILE } from "../../multicast/host/log_directory.ts";
+import { reportedLinks } from "../../multicast/report/latency_report.ts";
+import { type CheckedLog, isUnusable, loggedEvent } from "../../multicast/cli/run_verdicts.ts";
+import { multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
+import { commandLine, optionArgs } from "../../os/shell_quote.ts";
+
+/** The log folder, its order, and the path of the report. */
+export interface LogSource {
+  readonly dir: string;
+  readonly order?: string | undefined;
+  readonly out?: string | undefined;
+}
+
+/**
+ * Rebuilds the report of the original run, as far as `run.json` has the data.
+ *
+ * @param source The arguments with which `mpcomm report` would build it.
+ * @param onUnreadable Called if a `network.json` can't be read and is omitted from the report.
+ */
+export async function loggedReport(
+  runs: readonly CheckedLog[],
+  terminal: Terminal,
+  source: LogSource,
+  onUnreadable: () => void = () => {},
+): Promise<ReportData> {
+  const orders: OrderReport[] = [];
+  const origins: (string | null)[] = [];
+  for (const checked of runs) {
+    const { directory, run, damaged, latencyOf, notes, uncheckable, logNames } = checked.logged;
+    const trace = await readTrace(directory, run.processes).catch((error: Error) => {
+      terminal.event({
+        event: "problem",
+        file: `${directory}/${TRACE_FILE}`,
+        line: 0,
+        reason: error.message,
+      });
+      terminal.warn(error.message);
+      onUnreadable();
+      return null;
+    });
+    const { delays, origin } = reportedLinks(run, latencyOf, notes.delaysMs);
+    origins.push(origin);
+    orders.push(
+      await reportRun({
+        event: fullEvent(checked),
+        judgement: checked.judgement,
+        // Unusable logs don't show which processes finished either.
+        ...(isUnusable(checked.logged)
+          ? { run: { ...run, incomplete: new Set() }, damaged: new Set() }
+          : { run, damaged }),
+        names: notes.names,
+        logNames,
+        regions: notes.regions,
+        problems: [
+          ...isUnusable(checked.logged) ? [`nothing can be checked: ${uncheckable}`] : [],
+          ...notes.problems,
+        ],
+        delays,
+        trace,
+      }),
+    );
+  }
+  return multicastReport(
+    orders,
+    loggedProvenance(runs, source),
+    origins.find((origin) => origin !== null) ?? null,
+    { isPlanned: runs.every(({ logged }) => logged.notes.messagesPerPeer !== null) },
+  );
+}
+
+/** Returns the run's event, completed with the notes in `run.json`. */
+function fullEvent({ logged, judgement, event }: CheckedLog): RunEvent {
+  const { messagesPerPeer, senders, datagrams, bytes, isUnpaced } = logged.notes;
+  return loggedEvent(logged, judgement, {
+    messagesPerPeer: messagesPerPeer ?? mostMulticast(logged.run),
+    ...(senders === null ? {} : { senders }),
+    ...(datagrams === null || bytes === null ? {} : { traffic: { datagrams, bytes } }),
+    measuresRate: isUnpaced,
+    ...(event.demanded === undefined ? {} : { demanded: event.demanded }),
+  });
+}
+
+/** Matches `--report` and its shell-quoted value. */
+const REPORT_OPTION = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
+
+/** Returns the provenance. It names the original command if that produces exactly these runs. */
+function loggedProvenance(
+  runs: readonly CheckedLog[],
+  { dir, order, out }: LogSource,
+): Provenance {
+  const allNotes = runs.map(({ logged }) => logged.notes);
+  const first = <Key extends keyof RunNotes>(key: Key) =>
+    allNotes.map((notes) => notes[key]).find((value) => value !== null) ?? null;
+  const [command, ...others] = new Set(allNotes.map((notes) => notes.command));
+  const facts = allNotes.find(({ facts }) => facts.length > 0)?.facts ?? [];
+  const version = first("version") ?? BUILD;
+  const isReproducible = command !== null && command !== undefined && others.length === 0 &&
+    producesExactly(command, runs);
+  if (isReproducible) return { version, command, facts };
+  const origins = [command, ...others].flatMap((each) => each ?? [])
+    .map((each) => ["The logs were made by", each.replaceAll(REPORT_OPTION, "")] as const);
+  const args = ["mpcomm", "report", dir, ...optionArgs({ "--order": order, "--out": out })];
+  return { version, command: commandLine(args), facts: [...facts, ...origins] };
+}
+
+/** Returns whether the command produces runs of exactly these orders. */
+function producesExactly(command: string, runs: readonly CheckedLog[]): boolean {
+  const orders = runs.map(({ logged }) => logged.order);
+  if (runs.some(({ logged }) => logged.metadata.order !== logged.order)) return false;
+  const made = / --order ([\w,-]+)/.exec(command)?.[1];
+  return made === undefined || made.split(",").sort().join() === orders.sort().join();
+}

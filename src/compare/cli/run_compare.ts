@@ -1,0 +1,467 @@
+/**
+ * Runs `mpcomm compare --manager`: runs the processes, checks their logs and prints the results.
+ * Without `--messages`, it prompts for one round after another.
+ */
+
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, UsageError } from "../../cli/exit_codes.ts";
+import { isRelayed } from "../../cli/lab_relay.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { parseWholeNumber } from "../../cli/values/numbers.ts";
+import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { NO_PLAN } from "../../base/fault_plan.ts";
+import type { Order } from "../../base/process.ts";
+import type { RunEvent } from "../../report/run_event.ts";
+import { describeSize } from "../../report/model/formats.ts";
+import { formatRuns } from "../../report/run_table.ts";
+import { checkRun, firstBroken, promised } from "../../multicast/checkers/check_run.ts";
+import { checkDigests } from "../../multicast/checkers/check_digests.ts";
+import { type ComparedRun, Comparison, type RunProgress } from "../host/comparison.ts";
+import { findOutdated } from "../host/group_run.ts";
+import { listMembers } from "../../manager/host/manager_client.ts";
+import { summarizeRuns } from "../../multicast/report/run_summary.ts";
+import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
+import type { CompareRunOptions } from "./compare_options.ts";
+import { MESSAGE_COUNT_RANGE } from "./experiment_options.ts";
+import { checkPlanFits, firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
+import { PeerWaiter } from "./peer_waiter.ts";
+import { RunEventPrinter } from "./run_event_printer.ts";
+import {
+  explainVerdicts,
+  runEvent,
+  type RunResult,
+  withCorruption,
+} from "../../multicast/cli/run_verdicts.ts";
+import { sendStartSignal } from "./lab_messages.ts";
+import type { LivePage } from "./live_page.ts";
+import { CUT_SHORT } from "../../multicast/cli/multicast_report.ts";
+import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
+import { ProgressLine } from "./progress_line.ts";
+import { describeProblem, type OutputPaths, roundPaths, SavedRuns } from "./saved_runs.ts";
+
+/** The failure reason of an experiment that the user stopped before it had results. */
+const INTERRUPTED = "it was interrupted";
+
+/** Runs the processes of the group, checks the results, and returns the exit code. */
+export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {
+  using signals = catchSignals({ terminal });
+  if (!isRelayed()) { // When relayed, the lab has checked the output paths on its own machine.
+    if (options.out !== undefined) await prepareFolder(options.out, options.order, terminal);
+    if (options.report !== undefined) await checkOutputFile(options.report);
+  }
+  // If the lab has been killed, the results are no longer needed.
+  void stopAtEndOfInput(() => signals.interrupt()).then(() => void terminal.exit(EXIT_FAILURE));
+  const authenticator = await createAuthenticator(options, terminal);
+  const live = options.live ? await openLivePage(options, authenticator, terminal) : null;
+  const server = new ComparisonServer(options, authenticator, terminal, signals.stop, live);
+  serve(terminal, authenticator, COMPARE_METRICS, () => server.stats);
+  try {
+    if (options.messages === undefined) return signals.exitCode(await server.runInteractively());
+    const code = signals.exitCode(await server.runOnce(options.messages, { isLast: true }));
+    // A signal after the end only closes the page.
+    await live?.keepServing(signals.stop);
+    return code;
+  } catch (error) {
+    live?.failure((error as Error).message);
+    throw error;
+  } finally {
+    await live?.close(signals.stop);
+  }
+}
+
+/** Imports the live page lazily, because it is large. */
+async function openLivePage(
+  options: CompareRunOptions,
+  authenticator: Authenticator,
+  terminal: Terminal,
+): Promise<LivePage> {
+  const { LivePage: LiveShow } = await import("./live_page.ts");
+  return await LiveShow.open(options, authenticator, terminal);
+}
+
+/** The outcome label for a run's exit code. */
+const OUTCOMES: Readonly<Record<number, keyof CompareStats["runs"]>> = {
+  [EXIT_SUCCESS]: "kept",
+  [EXIT_VIOLATED]: "violated",
+};
+
+class ComparisonServer {
+  readonly #options: CompareRunOptions;
+  readonly #authenticator: Authenticator;
+  readonly #terminal: Terminal;
+  readonly #stop: AbortSignal;
+  readonly #live: LivePage | null;
+  readonly #peerWaiter: PeerWaiter;
+  #registered = 0;
+  #isRunning = false;
+  readonly #runs = { kept: 0, violated: 0, failed: 0 };
+  /** The number of rounds with results. A round without results doesn't use up a number. */
+  #rounds = 0;
+
+  constructor(
+    options: CompareRunOptions,
+    authenticator: Authenticator,
+    terminal: Terminal,
+    stop: AbortSignal,
+    live: LivePage | null,
+  ) {
+    this.#options = options;
+    this.#authenticator = authenticator;
+    this.#terminal = terminal;
+    this.#stop = stop;
+    this.#live = live;
+    this.#peerWaiter = new PeerWaiter(
+      options,
+      authenticator,
+      terminal,
+      stop,
+      (members) => {
+        this.#registered = members.length;
+        live?.members(members);
+      },
+    );
+  }
+
+  get stats(): CompareStats {
+    return { registered: this.#registered, isRunning: this.#isRunning, runs: this.#runs };
+  }
+
+  /**
+   * Prompts for a number of messages and runs a round, repeatedly. The answer 0 also stops the
+   * peers; the end of input leaves them running.
+   */
+  async runInteractively(): Promise<number> {
+    let code = 0;
+    while (!this.#stop.aborted) {
+      const answer = await this.#terminal.ask("Messages per peer (0 to quit):", this.#stop);
+      if (answer === null) break;
+      let messages: number;
+      try {
+        messages = parseWholeNumber(answer.trim(), MESSAGE_COUNT_RANGE);
+      } catch (error) {
+        this.#terminal.error((error as Error).message);
+        continue;
+      }
+      if (messages === 0) {
+        await this.#quitAll();
+        break;
+      }
+      try {
+        code = Math.max(code, await this.runOnce(messages, { isLast: false }));
+      } catch (error) { // The manager may be back for the next round.
+        this.#terminal.error((error as Error).message);
+        this.#live?.failure((error as Error).message);
+        code = Math.max(code, EXIT_FAILURE);
+      }
+    }
+    return code;
+  }
+
+  /** Waits for the processes and runs each order. `isLast` means that no other runs follow. */
+  async runOnce(messages: number, { isLast }: { readonly isLast: boolean }): Promise<number> {
+    this.#live?.startExperiment({
+      orders: this.#options.order,
+      wanted: this.#peerWaiter.wanted ?? null,
+      messagesPerPeer: messages,
+      senders: this.#options.senders ?? null,
+    });
+    await this.#live?.waitForViewer(this.#stop);
+    await sendStartSignal();
+    const members = await this.#peerWaiter.wait();
+    if (members === null) {
+      const isInterrupted = this.#stop.aborted;
+      this.#live?.failure(isInterrupted ? INTERRUPTED : "too few processes registered");
+      return EXIT_FAILURE;
+    }
+    const { names, seed = crypto.getRandomValues(new Uint32Array(1))[0]! } = this.#options;
+    const paths = await roundPaths(this.#options, this.#rounds + 1);
+    const wanted = this.#peerWaiter.wanted ?? members.length;
+    const comparison = await Comparison.connect(
+      members,
+      wanted,
+      this.#stop,
+      names,
+      this.#authenticator,
+    );
+    await this.#checkFaultPlan(comparison);
+    this.#announce(comparison.size, messages, seed);
+    await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
+    const saved = this.#savedRuns(comparison, messages, seed, paths);
+    const events: RunEvent[] = [];
+    let code = 0;
+    let interruption: string | null = null;
+    try {
+      for (const order of this.#options.order) {
+        await this.#warmUp(comparison, order, messages, seed);
+        if (this.#stop.aborted) {
+          interruption ??= `Interrupted before the run with ${order}`;
+          break;
+        }
+        const compared = await this.#run(comparison, order, messages, seed);
+        const { judgement, event } = this.#check(compared, order, messages);
+        this.#warnIfOutdated(compared, order, comparison);
+        const isCutShort = this.#stop.aborted && compared.run.incomplete.size > 0;
+        if (isCutShort) interruption = "Interrupted: the last run was cut short";
+        try {
+          await saved.add({ order, compared, judgement, event, isCutShort });
+        } catch (error) { // Report the results even if the logs can't be saved.
+          this.#terminal.error(`${order}: ${(error as Error).message}`);
+          code = EXIT_FAILURE;
+        }
+        events.push(event);
+        const problems = compared.problems.map(describeProblem);
+        this.#live?.verdict(event, [...isCutShort ? [CUT_SHORT] : [], ...problems]);
+        const outcome = runExitCode(order, compared, judgement);
+        this.#runs[OUTCOMES[outcome] ?? "failed"]++;
+        code = Math.max(code, outcome);
+      }
+    } finally {
+      await comparison.close();
+    }
+    if (messages === 0 || events.some((event) => event.messages !== 0)) this.#rounds++;
+    await this.#printResults(events, saved, isLast, interruption);
+    if (paths.out !== this.#options.out) this.#terminal.print(`Logs: ${paths.out}`);
+    return code;
+  }
+
+  /** Prints the results of all orders, and writes the report. */
+  async #printResults(
+    events: readonly RunEvent[],
+    saved: SavedRuns,
+    isLast: boolean,
+    interruption: string | null,
+  ): Promise<void> {
+    if (events.length === 0) {
+      if (interruption !== null) this.#terminal.print(interruption);
+      this.#live?.failure(INTERRUPTED);
+      return;
+    }
+    this.#terminal.result(formatRuns(events, this.#terminal, this.#terminal.tableWidth));
+    if (interruption !== null) this.#terminal.print(interruption);
+    else for (const sentence of summarizeRuns(events)) this.#terminal.print(sentence);
+    this.#live?.report(saved.data(), isLast);
+    await saved.finish(this.#terminal);
+  }
+
+  /** @throws {UsageError} if the processes can't carry out the fault plan. */
+  async #checkFaultPlan(comparison: Comparison): Promise<void> {
+    const option = firstFaultOption(this.#options);
+    if (option === null) return;
+    try {
+      checkPlanFits(this.#options, comparison.size);
+      const outdated = findOutdated(comparison.members);
+      if (outdated === null) return;
+      throw new UsageError(`${option}: ${describeOutdated(outdated)}`);
+    } catch (error) {
+      await comparison.close();
+      throw error;
+    }
+  }
+
+  #savedRuns(
+    comparison: Comparison,
+    messages: number,
+    seed: number,
+    paths: OutputPaths,
+  ): SavedRuns {
+    return new SavedRuns({
+      ...paths,
+      experiment: {
+        ...this.#options,
+        peers: comparison.size,
+        messages,
+        seed,
+        faults: this.#options,
+      },
+      manager: this.#options.manager,
+      isShown: this.#live !== null,
+    });
+  }
+
+  /** Prints the size of the experiment. */
+  #announce(size: number, messages: number, seed: number): void {
+    this.#terminal.print(`${describeSize(size, messages, this.#countSenders(size))}, seed ${seed}`);
+    if (size === 1 && this.#peerWaiter.wanted === undefined) {
+      this.#terminal.warn(
+        "only one process takes part, which proves nothing: it has no others to disagree with. " +
+          "Start more, or wait for them with --peers N",
+      );
+    }
+  }
+
+  /** Returns the number of processes that multicast. */
+  #countSenders(size: number): number {
+    return Math.min(this.#options.senders ?? size, size);
+  }
+
+  /**
+   * Runs the warm-up rounds of an order without faults, and discards the results. Stops at the
+   * first problem.
+   */
+  async #warmUp(
+    comparison: Comparison,
+    order: Order,
+    messages: number,
+    seed: number,
+  ): Promise<void> {
+    const { warmUp } = this.#options;
+    for (let run = 1; run <= warmUp && !this.#stop.aborted; run++) {
+      const title = `${order}, warm-up ${run} of ${warmUp}`;
+      const { problems } = await this.#run(comparison, order, messages, seed, title);
+      if (problems.length === 0 || this.#stop.aborted) continue;
+      for (const problem of problems) this.#terminal.warn(`${title}: ${describeProblem(problem)}`);
+      return;
+    }
+  }
+
+  async #run(
+    comparison: Comparison,
+    order: Order,
+    messages: number,
+    seed: number,
+    /** The title of a warm-up run; null for a measured run. */
+    warmUp: string | null = null,
+  ): Promise<ComparedRun> {
+    const { interval, payloadBytes, outstanding = null, log, timeoutMs, failureTimeoutMs } =
+      this.#options;
+    const senders = this.#countSenders(comparison.size);
+    const spec = {
+      order,
+      messages,
+      senders,
+      outstanding,
+      intervalMinMs: interval.minMs,
+      intervalMaxMs: interval.maxMs,
+      payloadBytes,
+      seed,
+      log: log === "full",
+      timeoutMs,
+      failureTimeoutMs,
+      plan: warmUp === null ? pickPlan(this.#options) : NO_PLAN,
+    };
+    const progress = new ProgressLine(warmUp ?? order, comparison.size, senders * messages);
+    const onProgress = (state: RunProgress) => {
+      this.#terminal.progress(progress.describe(state));
+      this.#live?.progress(state);
+    };
+    const printer = new RunEventPrinter(
+      order,
+      comparison.members.map(({ name }) => name),
+      this.#terminal,
+    );
+    const viewer = this.#live?.order({
+      order,
+      processes: comparison.members,
+      messages: senders * messages,
+      log: spec.log,
+    });
+    this.#isRunning = true;
+    try {
+      return await comparison.run(spec, {
+        signal: this.#stop,
+        onProgress,
+        ...(warmUp === null ? { onEvent: (event, atMs) => printer.print(event, atMs) } : {}),
+        viewer,
+        registered: () =>
+          listMembers(this.#options.manager, {
+            signal: this.#stop,
+            authenticator: this.#authenticator,
+          }),
+      });
+    } finally {
+      this.#isRunning = false;
+      this.#terminal.progress("");
+    }
+  }
+
+  /** Warns if a run failed because an outdated peer doesn't support view changes. */
+  #warnIfOutdated({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
+    const outdated = findOutdated(members);
+    if (outdated === null || order === "none" || this.#options.log === "none") return;
+    if (problems.some(({ culprit }) => culprit)) {
+      this.#terminal.warn(`${order}: ${describeOutdated(outdated)}`);
+    }
+  }
+
+  /** Checks a run and prints the results. */
+  #check(
+    compared: ComparedRun,
+    order: Order,
+    messages: number,
+  ): { judgement: RunResult; event: RunEvent } {
+    const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = compared;
+    const { clockJumpMs, overflowed, paths, busyRates } = compared;
+    const senders = this.#countSenders(run.processes);
+    const sendersField = senders === run.processes ? {} : { senders };
+    const judgement = withCorruption(checkCompared(order, compared), corrupted);
+    const event = runEvent({
+      order,
+      peers: run.processes,
+      messagesPerPeer: messages,
+      ...sendersField,
+      log: this.#options.log,
+      latencyOf,
+      traffic,
+      clockJumpMs,
+      overflowed,
+      paths,
+      busyRates,
+      measuresRate: this.#options.interval.maxMs === 0,
+    }, judgement);
+    this.#terminal.event({ ...event });
+    for (const problem of problems) {
+      const { process, name, reason, culprit } = problem;
+      this.#terminal.event({ event: "problem", order, process, name, reason });
+      const text = `${order}: ${describeProblem(problem)}`;
+      if (culprit) this.#terminal.error(text);
+      else this.#terminal.warn(text);
+    }
+    if (malformed > 0) {
+      this.#terminal.warn(`${order}: ${describeMalformed(malformed)}`);
+    }
+    if ((digests ?? run.journals).size === 0) {
+      this.#terminal.print(`${order}: nothing can be checked: no process handed over its log.`);
+    } else if (event.messages === 0 && messages > 0) {
+      this.#terminal.print(
+        `${order}: nothing can be checked: the run ended before anything was multicast.`,
+      );
+    } else explainVerdicts(order, judgement, this.#terminal);
+    return { judgement, event };
+  }
+
+  async #quitAll(): Promise<void> {
+    const members = await this.#peerWaiter.now();
+    const comparison = await Comparison.connect(
+      members,
+      members.length,
+      this.#stop,
+      [],
+      this.#authenticator,
+    );
+    await comparison.quit();
+    this.#terminal.print(`Stopped ${members.length} processes`);
+  }
+}
+
+/** Explains why a group with an outdated peer can't survive a failure. */
+function describeOutdated(outdated: string): string {
+  return `${outdated} runs an older version of mpcomm, whose groups need all their members`;
+}
+
+/** Checks a run by its digests if it has them, and otherwise by its journals. */
+function checkCompared(order: Order, { run, digests, latencyOf, ended }: ComparedRun): RunResult {
+  if (digests !== null) return checkDigests({ ...run, digests });
+  return checkRun(run, { order, latencyOf, ended });
+}
+
+function runExitCode(order: Order, { run, problems }: ComparedRun, judgement: RunResult): number {
+  if (firstBroken(promised(order), judgement) !== null) return EXIT_VIOLATED;
+  // A planned crash isn't a failure, but at least one process has to finish.
+  const noneFinished = run.incomplete.size === run.processes;
+  return noneFinished || problems.length > 0 ? EXIT_FAILURE : 0;
+}

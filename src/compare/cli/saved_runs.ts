@@ -1,0 +1,222 @@
+/** Saves the logs and the report of an experiment. */
+
+import { makeTemporaryFolder } from "../../os/files.ts";
+import { isRelayed, sendFolderToLab } from "../../cli/lab_relay.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { BUILD } from "../../cli/version.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import { commandLine, optionArgs } from "../../os/shell_quote.ts";
+import type { Order } from "../../base/process.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import type { OrderReport, ReportData } from "../../report/report_data.ts";
+import type { RunEvent } from "../../report/run_event.ts";
+import type { ComparedRun } from "../host/comparison.ts";
+import { FACTS_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
+import type { Problem } from "../host/peer_link.ts";
+import {
+  type Journal,
+  type NetworkTrace,
+  roundFolder,
+  type RunFacts,
+  writeRun,
+} from "../../multicast/host/run_folder.ts";
+import { reportedLinks } from "../../multicast/report/latency_report.ts";
+import { type Experiment, experimentArgs, experimentFacts } from "./format_experiment.ts";
+import type { RunResult } from "../../multicast/cli/run_verdicts.ts";
+import { readLabProvenance } from "./lab_messages.ts";
+import { CUT_SHORT, multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
+
+/** The output paths of a round. */
+export interface OutputPaths {
+  /** The folder for logs, if any. */
+  readonly out: string | undefined;
+  /** The path of the report, if any. */
+  readonly report: string | undefined;
+}
+
+export interface SavedRunsOptions extends OutputPaths {
+  readonly experiment: Experiment;
+  readonly manager: Address;
+  /** Whether to build a report even without a path for it. */
+  readonly isShown?: boolean;
+}
+
+/** A run and its check results. */
+export interface CheckedRun {
+  readonly order: Order;
+  readonly compared: ComparedRun;
+  readonly judgement: RunResult;
+  readonly event: RunEvent;
+  /** Whether the user interrupted the run. */
+  readonly isCutShort?: boolean;
+}
+
+/**
+ * Returns the output paths of a round, so that rounds don't overwrite each other: `logs` and
+ * `r.html`, then `logs/round-2` and `r-2.html`.
+ *
+ * @throws {UsageError} if a later report can't be written.
+ */
+export async function roundPaths(
+  { out, report }: OutputPaths,
+  round: number,
+): Promise<OutputPaths> {
+  if (round === 1) return { out, report };
+  return {
+    out: out && roundFolder(out, round),
+    report: report && await roundReportPath(report, round),
+  };
+}
+
+async function roundReportPath(first: string, round: number): Promise<string> {
+  const info = await Deno.stat(first).catch(() => null);
+  if (info !== null && !info.isFile) return first; // All reports go to the same pipe or device.
+  const file = first.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
+  await checkOutputFile(file);
+  return file;
+}
+
+export class SavedRuns {
+  readonly #options: SavedRunsOptions;
+  readonly #date = formatDate(new Date());
+  readonly #orders: OrderReport[] = [];
+  #linksOrigin: string | null = null;
+
+  constructor(options: SavedRunsOptions) {
+    this.#options = options;
+  }
+
+  /** Writes the logs of a run if requested, and builds its section of the report. */
+  async add(checked: CheckedRun): Promise<void> {
+    const { order, compared, isCutShort = false } = checked;
+    const { out, report, isShown = false } = this.#options;
+    const { run, latencyOf, trace } = compared;
+    const problems = [...isCutShort ? [CUT_SHORT] : [], ...describeCulprits(compared)];
+    if (report !== undefined || isShown) await this.#addToReport(checked, problems);
+    if (out === undefined) return;
+    const { processes, incomplete, cut, returns } = run;
+    const facts = { processes, incomplete, cut, returns, latencyOf };
+    const metadata = { order, ...this.#settings(), ...this.#notes(compared), problems };
+    await writeLogs(out, order, run.journals.values(), { ...facts, metadata }, trace);
+  }
+
+  async #addToReport(
+    { compared, judgement, event }: CheckedRun,
+    problems: readonly string[],
+  ): Promise<void> {
+    const { run, names, latencyOf, regions, delays, trace } = compared;
+    const links = reportedLinks(run, latencyOf, delays);
+    this.#linksOrigin ??= links.origin;
+    this.#orders.push(
+      await reportRun({
+        event,
+        judgement,
+        run,
+        names,
+        regions,
+        problems,
+        delays: links.delays,
+        trace,
+      }),
+    );
+  }
+
+  /** Returns the report on the runs so far. */
+  data(): ReportData {
+    const made = { version: BUILD, command: this.#command(), facts: this.#facts() };
+    return multicastReport(this.#orders, made, this.#linksOrigin);
+  }
+
+  /**
+   * Writes the report if requested.
+   *
+   * @throws {Error} naming the file, if it can't be written.
+   */
+  async finish(terminal: Terminal): Promise<void> {
+    const { report } = this.#options;
+    if (report !== undefined) await writeReport(report, this.data(), terminal);
+  }
+
+  /** Returns the run's options for its metadata. */
+  #settings(): Record<string, unknown> {
+    const { outstanding, seed } = this.#options.experiment;
+    return { outstanding, seed };
+  }
+
+  #notes(compared: ComparedRun): Partial<RunNotes> {
+    const { run, names, regions, delays, traffic, clockJumpMs, overflowed, corrupted, ended } =
+      compared;
+    const { paths, busyRates } = compared;
+    const { experiment } = this.#options;
+    const { messages, senders = run.processes, interval } = experiment;
+    return {
+      messagesPerPeer: messages,
+      ...(senders < run.processes ? { senders } : {}),
+      isUnpaced: interval.maxMs === 0,
+      names,
+      regions,
+      delaysMs: delays,
+      ...traffic,
+      ...(clockJumpMs === 0 ? {} : { clockJumpMs }),
+      ...(overflowed === 0 ? {} : { overflowed }),
+      ...(paths.length === 0 ? {} : { paths }),
+      ...(busyRates.every((rate) => rate === null) ? {} : { busyRates }),
+      ...(corrupted.size === 0 ? {} : { corrupted: [...corrupted] }),
+      ...(ended.size === 0 ? {} : { ended: [...ended] }),
+      version: BUILD,
+      command: this.#command(),
+      facts: this.#facts(),
+    };
+  }
+
+  #command(): string {
+    const { experiment, manager, report } = this.#options;
+    return readLabProvenance()?.command ?? commandLine([
+      "mpcomm",
+      "compare",
+      "--manager",
+      formatAddress(manager),
+      ...experimentArgs(experiment),
+      ...optionArgs({ "--report": report }),
+    ]);
+  }
+
+  #facts(): RunNotes["facts"] {
+    return [
+      ...experimentFacts(this.#options.experiment),
+      ...readLabProvenance()?.facts ?? [],
+      ["Date", this.#date],
+    ];
+  }
+}
+
+/** Writes the logs of a run, locally or through the relay to the lab. */
+async function writeLogs(
+  out: string,
+  order: Order,
+  journals: Iterable<Journal>,
+  facts: RunFacts,
+  trace: NetworkTrace | null = null,
+): Promise<void> {
+  if (!isRelayed()) return void await writeRun(out, order, journals, facts, trace);
+  const folder = makeTemporaryFolder();
+  try {
+    await sendFolderToLab(await writeRun(folder, order, journals, facts, trace), order, FACTS_FILE);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+/** Describes the problems of the processes that blocked the others. */
+function describeCulprits({ problems }: ComparedRun): string[] {
+  return problems.filter(({ culprit }) => culprit).map(describeProblem);
+}
+
+export function describeProblem({ process, name, reason }: Problem): string {
+  return `process ${process} (${name}) ${reason}`;
+}
+
+/** Formats a date in UTC, to the second. */
+function formatDate(date: Date): string {
+  return date.toISOString().replace("T", " ").replace(/\.\d+Z$/, " UTC");
+}

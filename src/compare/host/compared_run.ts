@@ -1,0 +1,106 @@
+/** Combines the processes' results into the outcome of a run. */
+
+import type { DigestSummary } from "../../history/delivery_digest.ts";
+import type { NetworkTrace } from "../../history/network_trace.ts";
+import type { LatencyOf, Run } from "../../history/run.ts";
+import type { RunPath } from "../../base/path_state.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { sumBy } from "../../base/sum.ts";
+import { crashedIn, faultTrace } from "../../multicast/history/fault_trace.ts";
+import type { LinkDelays } from "../../multicast/history/run_notes.ts";
+import { combinePaths } from "../../multicast/history/run_paths.ts";
+import type { End } from "../../multicast/wire/control_messages.ts";
+import type { GroupRun } from "./group_run.ts";
+import type { PeerLink, Problem } from "./peer_link.ts";
+
+export interface ComparedRun {
+  /** Has no journals if no logs were kept. */
+  readonly run: Run;
+  /** The processes' names, by number. A restarted process keeps its name. */
+  readonly names: readonly string[];
+  /** Digests replace the journals if no logs were kept; otherwise null. */
+  readonly digests: ReadonlyMap<ProcessId, DigestSummary> | null;
+  readonly latencyOf: LatencyOf;
+  /** The region each process reports, by number; null if it has none. */
+  readonly regions: readonly (string | null)[];
+  /** The delays of emulated links; null if there are none. */
+  readonly delays: LinkDelays | null;
+  /** The total traffic; null if no process reported any. */
+  readonly traffic: { readonly datagrams: number; readonly bytes: number } | null;
+  readonly malformed: number;
+  /** The largest jump of a machine's clock during the run; 0 if there was none. */
+  readonly clockJumpMs: Millis;
+  /** Datagrams dropped because a process was too busy to read them. */
+  readonly overflowed: number;
+  /** The paths between the processes, as they measured them. */
+  readonly paths: readonly RunPath[];
+  /** The share of the run in which each process was busy, by number; null if unknown. */
+  readonly busyRates: readonly (number | null)[];
+  /** The number of corrupted deliveries, for each process that had any. */
+  readonly corrupted: ReadonlyMap<ProcessId, number>;
+  readonly retransmitted: number;
+  /** The processes that exited during the run. */
+  readonly ended: ReadonlySet<ProcessId>;
+  /** The crashes, pauses and partitions, with their times; null if there were none. */
+  readonly trace: NetworkTrace | null;
+  readonly problems: readonly Problem[];
+}
+
+/** Combines the results of a run. A crashed process contributes what it had reported. */
+export function collectRun(group: GroupRun, log: boolean): ComparedRun {
+  const { links, returns, faults } = group;
+  const members = links.map(({ contact }) => contact.member);
+  const ends = links.flatMap(({ process, end }) => end === null ? [] : [{ process, ...end }]);
+  const sum = (of: (end: End) => number) => sumBy(ends, of);
+  // A process that never took part has no clock to compare.
+  const machines = new Set(links.flatMap(({ machine }) => machine === "" ? [] : [machine]));
+  // A process that crashes as planned has handed over its whole journal first.
+  const cut = links.filter(({ end, hasJournal, isCrashPlanned }) =>
+    log && end === null && hasJournal && !isCrashPlanned
+  );
+  const replaced = new Set(returns.values());
+  return {
+    run: {
+      processes: links.length,
+      journals: new Map(
+        links.filter(({ hasJournal }) => log && hasJournal)
+          .map(({ process, journal }) => [process, journal]),
+      ),
+      incomplete: new Set(
+        links.filter(({ end }) => !end?.complete).map(({ process }) => process),
+      ),
+      ...(cut.length === 0 ? {} : { cut: new Set(cut.map(({ process }) => process)) }),
+      ...(returns.size === 0 ? {} : { returns }),
+    },
+    names: members.map(({ name }) => name),
+    digests: log ? null : new Map(
+      ends.flatMap(({ process, digest }) => digest === null ? [] : [[process, digest] as const]),
+    ),
+    latencyOf: machines.size <= 1 ? "last-delivery" : "own-delivery",
+    regions: links.map((link, process) => link.region ?? members[process]!.region),
+    delays: emulatedDelays(links),
+    traffic: ends.length === 0
+      ? null
+      : { datagrams: sum((end) => end.datagrams), bytes: sum((end) => end.bytes) },
+    malformed: sum((end) => end.malformed),
+    clockJumpMs: Math.max(0, ...ends.map((end) => end.clockJumpMs ?? 0)),
+    overflowed: sum(({ dropped = 0 }) => dropped),
+    paths: combinePaths(ends, links.length),
+    busyRates: links.map(({ end }) => end?.busyRate ?? null),
+    corrupted: new Map(
+      ends.filter(({ corrupted }) => corrupted > 0)
+        .map(({ process, corrupted }) => [process, corrupted]),
+    ),
+    retransmitted: sum((end) => end.retransmitted),
+    ended: crashedIn(faults.all),
+    trace: faultTrace(faults.all),
+    problems: links.filter(({ process }) => !replaced.has(process))
+      .flatMap((link) => link.problem(members, group.isExcluded(link)) ?? []),
+  };
+}
+
+/** Returns the delay matrix of the emulated links, or null if no process emulates any. */
+function emulatedDelays(links: readonly PeerLink[]): LinkDelays | null {
+  if (links.every(({ delaysMs }) => delaysMs === null)) return null;
+  return links.map(({ delaysMs }) => links.map((_, to) => delaysMs?.[to] ?? null));
+}

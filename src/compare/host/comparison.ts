@@ -1,0 +1,128 @@
+/**
+ * The comparison server: starts runs at all processes of a group, and collects their journals.
+ *
+ * Every wait is bounded. When a run times out, every process is asked for its partial results, and
+ * a process that then stays silent is abandoned and reported.
+ */
+
+import type { Authenticator } from "../../net/authenticator.ts";
+import { pause } from "../../os/pause.ts";
+import type { Millis } from "../../base/process.ts";
+import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
+import { collectRun, type ComparedRun } from "./compared_run.ts";
+import { type Contact, contact } from "./contact.ts";
+import { GroupRun } from "./group_run.ts";
+import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
+
+export type { ComparedRun, RunProgress, RunSpec };
+
+/** The interval for polling the manager for restarted processes. */
+const POLL_MS: Millis = 150;
+
+/** The processes of a group, with a control connection to each. */
+export class Comparison {
+  #contacts: readonly Contact[];
+  readonly #authenticator: Authenticator | undefined;
+  /** The names of the processes that crashed as planned, and are expected back for the next run. */
+  #expected: ReadonlySet<string> = new Set();
+
+  private constructor(contacts: readonly Contact[], authenticator: Authenticator | undefined) {
+    this.#contacts = contacts;
+    this.#authenticator = authenticator;
+  }
+
+  /**
+   * Connects to at most `wanted` members, preferring reachable ones and then earlier registrations.
+   * They are numbered in the order of `names`, or else by name, so that a name gets the same number
+   * in each run. An unreachable member is reported as a problem of each run.
+   *
+   * @throws {RangeError} if that exceeds the maximum group size.
+   */
+  static async connect(
+    members: readonly Member[],
+    wanted: number,
+    signal: AbortSignal,
+    names: readonly string[] = [],
+    authenticator?: Authenticator,
+  ): Promise<Comparison> {
+    if (Math.min(members.length, wanted) > MAX_GROUP_SIZE) {
+      throw new RangeError(
+        `${members.length} processes are registered, and a group has at most ${MAX_GROUP_SIZE}`,
+      );
+    }
+    const contacts = await Promise.all(
+      members.map((member) => contact(member, signal, authenticator)),
+    );
+    const reachable = contacts.filter(({ connection }) => connection !== null);
+    const others = contacts.filter(({ connection }) => connection === null);
+    const chosen = [...reachable, ...others].slice(0, wanted);
+    for (const { connection } of reachable.slice(wanted)) connection!.close();
+    const rank = ({ member }: Contact) => names.indexOf(member.name);
+    chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
+    return new Comparison(chosen, authenticator);
+  }
+
+  get size(): number {
+    return this.#contacts.length;
+  }
+
+  /** The processes, by number. */
+  get members(): readonly Member[] {
+    return this.#contacts.map(({ member }) => member);
+  }
+
+  /** Runs one order and collects the results. */
+  async run(spec: RunSpec, follow: RunObserver): Promise<ComparedRun> {
+    await this.#reconnect(spec.timeoutMs, follow);
+    const run = new GroupRun(this.#contacts, spec, {
+      ...follow,
+      authenticator: this.#authenticator,
+    });
+    await run.run();
+    this.#contacts = run.contacts;
+    const crashed = run.links.filter(({ isCrashPlanned }) => isCrashPlanned);
+    this.#expected = new Set(crashed.map((link) => link.contact.member.name));
+    return collectRun(run, spec.log);
+  }
+
+  /**
+   * Reconnects to processes that were restarted since the last run. Waits only for those that
+   * crashed as planned.
+   */
+  async #reconnect(timeoutMs: Millis, { registered, signal }: RunObserver): Promise<void> {
+    const end = performance.now() + timeoutMs;
+    while (registered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
+      const members = await registered().catch(() => []);
+      this.#contacts = await Promise.all(this.#contacts.map(async (old) => {
+        const member = members.find(({ name }) => name === old.member.name);
+        if (!isDisconnected(old) || member === undefined) return old;
+        const found = await contact(member, signal, this.#authenticator);
+        return found.connection === null ? old : found;
+      }));
+      const isExpected = this.#contacts.some((each) =>
+        isDisconnected(each) && this.#expected.has(each.member.name)
+      );
+      if (!isExpected || performance.now() >= end) return;
+      await pause(POLL_MS, signal);
+    }
+  }
+
+  /** Asks all processes to exit. */
+  async quit(): Promise<void> {
+    for (const { connection } of this.#contacts) void connection?.send({ type: "quit" });
+    await this.close();
+  }
+
+  /** Disconnects, leaving the processes running. */
+  async close(): Promise<void> {
+    await Promise.all(this.#contacts.map(({ connection }) => connection?.finish()));
+  }
+}
+
+function isDisconnected({ connection }: Contact): boolean {
+  return connection !== null && connection.closeReason !== null;
+}
+
+/** Names containing numbers sort naturally: p2 before p10. */
+const COLLATOR = new Intl.Collator("en", { numeric: true });

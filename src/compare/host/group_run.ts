@@ -1,0 +1,499 @@
+/**
+ * Drives one run from the comparison server: starts the processes, injects faults, and decides when
+ * the run is over.
+ *
+ * If all processes support view changes, the run continues without failed processes, and their
+ * restarted replacements are admitted. Otherwise no process can finish after a failure, and the run
+ * is cut short.
+ */
+
+import type { TracedFault } from "../../history/network_trace.ts";
+import { pause } from "../../os/pause.ts";
+import { WallClock } from "../../os/wall_clock.ts";
+import { findBottleneck } from "../../base/path_state.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { ViewRecord } from "../../base/view_record.ts";
+import { crashedIn, linksBetween } from "../../multicast/history/fault_trace.ts";
+import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
+import {
+  MAX_LIVE_EVENTS,
+  MAX_SILENCE_MS,
+  type Start,
+} from "../../multicast/wire/control_messages.ts";
+import { isQuorum } from "../../multicast/protocol/views/view.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
+import { type Contact, contact } from "./contact.ts";
+import { FaultPlayer, isPlanned, plannedMs } from "../../multicast/host/fault_player.ts";
+import { PeerLink } from "./peer_link.ts";
+import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
+import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
+
+/** Once the remaining processes have finished, or can't finish, the others get this much longer. */
+const GRACE_MS: Millis = 2000;
+
+/** The longer grace period for a group without a quorum, since the others may be back soon. */
+const NO_QUORUM_GRACE_MS: Millis = 10_000;
+
+/** The interval of the comparison server's heartbeats to the processes. */
+const HEARTBEAT_MS: Millis = MAX_SILENCE_MS / 5;
+
+/** The interval for polling the manager for restarted processes. */
+const POLL_MS: Millis = 150;
+
+/** A planned restart is reported as overdue after this time, which allows for a slow machine. */
+const RESTART_OVERDUE_MS: Millis = 3000;
+
+/** Processes that lose their quorum within this interval are reported together. */
+const BATCH_MS: Millis = 400;
+
+/**
+ * Returns whether a run of these members uses view changes. The order `none` has nothing to agree
+ * on, and a digest can't be transferred to a joiner.
+ */
+export function hasViewChanges(
+  members: readonly Member[],
+  { order, log }: Pick<RunSpec, "order" | "log">,
+): boolean {
+  return order !== "none" && log && members.every(({ lasting }) => lasting === true);
+}
+
+/** Returns the name of a member (or the manager) that is too old for view changes, or null. */
+export function findOutdated(members: readonly Member[]): string | null {
+  const old = members.find(({ lasting }) => lasting !== true);
+  if (old === undefined) return null;
+  return old.lasting === false ? old.name : "the manager";
+}
+
+/** The interval for recomputing the slowest process. */
+const SLOWEST_INTERVAL_MS: Millis = 1000;
+
+/** A position in the group. When its process dies, a restarted process can take it over. */
+interface Slot {
+  /** The current occupant. */
+  link: PeerLink;
+  /** The number of messages that the occupant multicasts. */
+  messages: number;
+  /** Whether the slot is open to a replacement, and whether that was planned. */
+  open: "planned" | "unplanned" | null;
+  /** When to report that the planned replacement is overdue. */
+  overdueAt: Millis;
+}
+
+export class GroupRun {
+  readonly #spec: RunSpec;
+  readonly #observer: RunObserver;
+  readonly #hasViewChanges: boolean;
+  readonly #start: Omit<Start, "process" | "members" | "messages">;
+  readonly #shownEvents: number;
+  readonly #limits: { processes: number; maxEvents: number };
+  readonly #player: FaultPlayer;
+  readonly #views: ViewTracker;
+  readonly #cut = new AbortController();
+  readonly #over = Promise.withResolvers<void>();
+  readonly #slots: readonly Slot[];
+  /** Whether the processes wait for `stop`. */
+  #stays: boolean;
+  #end: { readonly afterMs: Millis; readonly timer: ReturnType<typeof setTimeout> } | null = null;
+  #blocked = "";
+  /** Whether the early end of the run has been reported. */
+  #hasReportedLoss = false;
+  #blockedTimer: ReturnType<typeof setTimeout> | undefined;
+  #slowest: ProcessId | null = null;
+  /** When to recompute `#slowest`. */
+  #nextSlowestAt: Millis = 0;
+
+  /** The processes that were restarted with an outdated version. */
+  readonly #outdated = new Set<ProcessId>();
+
+  /** The processes, by number. */
+  readonly links: PeerLink[];
+  /** Maps the new number of each restarted process to its previous one. */
+  readonly returns = new Map<ProcessId, ProcessId>();
+  readonly faults = new FaultRecorder();
+
+  constructor(contacts: readonly Contact[], spec: RunSpec, observer: RunObserver) {
+    const { timeoutMs: _, senders, messages, plan, failureTimeoutMs, ...load } = spec;
+    const processes = contacts.length;
+    this.#spec = spec;
+    this.#observer = observer;
+    const members = contacts.map(({ member }) => member);
+    this.#hasViewChanges = hasViewChanges(members, spec);
+    this.#stays = this.#hasViewChanges && isPlanned(plan);
+    this.links = contacts.map((each, process) => new PeerLink(process, each));
+    this.#slots = this.links.map((link, slot) => ({
+      link,
+      messages: slot < senders ? messages : 0,
+      open: null,
+      overdueAt: Infinity,
+    }));
+    this.#views = new ViewTracker([...this.links.keys()]);
+    // Each message has one multicast or receive event, and one delivery.
+    const maxEvents = 2 * Math.min(senders, processes) * messages + 16;
+    this.#limits = { processes, maxEvents };
+    const { viewer = null } = observer;
+    this.#shownEvents = viewer === null ? 0 : Math.max(1, Math.floor(viewer.maxEvents / processes));
+    // Streamed events survive a crash of their process, but streaming would lower a measured rate.
+    const isMeasured = load.intervalMaxMs === 0 && !isPlanned(plan);
+    const wanted = this.#hasViewChanges && !isMeasured ? maxEvents : this.#shownEvents;
+    this.#start = {
+      type: "start",
+      ...load,
+      ...(wanted === 0 ? {} : { liveEvents: Math.min(wanted, MAX_LIVE_EVENTS) }),
+      silenceMs: MAX_SILENCE_MS,
+      run: newRun(),
+      ...(this.#hasViewChanges
+        ? { patienceMs: failureTimeoutMs }
+        : load.order !== "none" && findOutdated(members) === null
+        ? { probes: true }
+        : {}),
+    };
+    this.#player = new FaultPlayer(plan, {
+      crash: (slot) => this.#crash(this.#slots[slot]!.link),
+      restart: (slot) => {
+        this.#slots[slot]!.open = "planned";
+        this.#slots[slot]!.overdueAt = performance.now() + RESTART_OVERDUE_MS;
+      },
+      stop: (slot, ms) => this.#stop(this.#slots[slot]!.link, ms),
+      cut: (parts, ms) => {
+        const present = this.#partition(parts, ms);
+        this.faults.cut(present, ms);
+        this.#emit({ type: "cut", parts: present, ms });
+      },
+    });
+  }
+
+  /** The current occupants of the slots. */
+  get contacts(): readonly Contact[] {
+    return this.#slots.map(({ link }) => link.contact);
+  }
+
+  /** Runs to completion. */
+  async run(): Promise<void> {
+    const { signal } = this.#observer;
+    const cut = () => this.#cut.abort();
+    const timer = setTimeout(cut, this.#spec.timeoutMs);
+    const heartbeat = setInterval(() => {
+      for (const link of this.links) link.sendHeartbeat();
+    }, HEARTBEAT_MS);
+    signal.addEventListener("abort", cut);
+    if (signal.aborted) cut();
+    try {
+      for (const slot of this.#slots) this.#startProcess(slot);
+      if (this.#hasViewChanges) this.#admitRestarted().catch(this.#over.reject);
+      await this.#over.promise;
+    } finally {
+      this.#player.stop();
+      this.#endAfter(null);
+      clearTimeout(this.#blockedTimer);
+      clearTimeout(timer);
+      clearInterval(heartbeat);
+      signal.removeEventListener("abort", cut);
+      cut();
+    }
+    for (const link of this.links) link.send({ type: "release" });
+  }
+
+  #startProcess({ link, messages }: Slot, more: Pick<Start, "joins"> = {}): void {
+    const members = this.links.map(({ contact: { member: { name, udp, region } } }) => ({
+      name,
+      udp,
+      region,
+    }));
+    const stays = this.#stays ? { stays: true } : {};
+    const start = { ...this.#start, process: link.process, messages, members, ...stays, ...more };
+    link.run(start, {
+      cut: this.#cut.signal,
+      limits: this.#limits,
+      plays: this.#stays,
+      onChange: () => this.#update(),
+      onView: (view) => this.#handleView(view),
+      viewer: this.#observer.viewer ?? null,
+      shownEvents: this.#shownEvents,
+    }).catch(this.#over.reject);
+  }
+
+  /** Re-evaluates the run after any process's state has changed. */
+  #update(): void {
+    this.#observer.onProgress(this.#progress());
+    if (!this.#cut.signal.aborted) { // After a cut, closed connections aren't crashes.
+      for (const { process, hasVanished, hasStarted, lastEventAt } of this.links) {
+        if (hasVanished && hasStarted) this.faults.crashed(process, lastEventAt);
+      }
+    }
+    if (this.#hasViewChanges) { for (const slot of this.#slots) this.#detectDeath(slot); }
+    if (this.links.every(({ isActive }) => !isActive)) {
+      if (this.#hasViewChanges && this.links.every(({ hasVanished }) => hasVanished)) {
+        this.#reportLost();
+      }
+      return this.#over.resolve();
+    }
+    const present = this.links.filter(({ isGone }) => !isGone);
+    if (present.every(({ isReady }) => isReady)) this.#player.start();
+    if (this.#hasViewChanges) {
+      this.#reportNoQuorum(present);
+      if (this.#stays && this.#isSettled(present)) {
+        this.#stays = false;
+        for (const link of present) link.send({ type: "stop" });
+      }
+    }
+    this.#endAfter(this.#gracePeriod());
+  }
+
+  #progress(): RunProgress {
+    const awaited = new Map<ProcessId, number>();
+    let multicast = 0;
+    let delivered = 0;
+    for (const { progress, isActive } of this.links) {
+      multicast += progress?.multicast ?? 0;
+      delivered += progress?.delivered ?? 0;
+      if (!isActive) continue;
+      for (const p of progress?.waitingFor ?? []) awaited.set(p, (awaited.get(p) ?? 0) + 1);
+    }
+    const processes = this.links.map(({ progress }) => progress ?? { multicast: 0, delivered: 0 });
+    return { multicast, delivered, processes, awaited, slowest: this.#findSlowest() };
+  }
+
+  /** Returns the process that the others report as the bottleneck. */
+  #findSlowest(): ProcessId | null {
+    const now = performance.now();
+    if (now < this.#nextSlowestAt) return this.#slowest;
+    this.#nextSlowestAt = now + SLOWEST_INTERVAL_MS;
+    return this.#slowest = findBottleneck(
+      this.links.flatMap(({ process: from, progress }) =>
+        (progress?.paths ?? []).map((path) => ({ from, ...path }))
+      ),
+    );
+  }
+
+  #emit(event: GroupRunEvent): void {
+    this.#observer.onEvent?.(event, Math.max(0, this.#player.elapsedMs));
+  }
+
+  // --- ending the run
+
+  /** Returns whether the group has recovered from all planned faults. */
+  #isSettled(present: readonly PeerLink[]): boolean {
+    return this.#player.elapsedMs >= plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
+      this.#slots.every(({ open }) => open !== "planned") &&
+      present.every((link) =>
+        link.isReady && !this.isExcluded(link) && link.blockedBy.length === 0
+      );
+  }
+
+  /** Returns the grace period if no process can finish any more; otherwise null. */
+  #gracePeriod(): Millis | null {
+    if (!this.#hasViewChanges) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
+    if (this.#isLost) return GRACE_MS;
+    if (this.#player.isActive || this.#slots.some(({ open }) => open === "planned")) return null;
+    const inside = this.links.filter((link) => link.isActive && !this.isExcluded(link));
+    // Finished processes don't admit joiners.
+    if (inside.length === 0 && this.links.some(({ end }) => end?.complete)) return GRACE_MS;
+    return inside.every(({ blockedBy }) => blockedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
+  }
+
+  /**
+   * Whether the group has lost its quorum permanently. Restarts don't help, because admitting a
+   * joiner needs a quorum.
+   */
+  get #isLost(): boolean {
+    const { members } = this.#views;
+    const ended = members.filter((process) => this.links[process]!.hasVanished).length;
+    return !isQuorum(members.length, members.length - ended, ended);
+  }
+
+  /** Returns whether the process is outside the current view: excluded, or not yet admitted. */
+  isExcluded({ process }: PeerLink): boolean {
+    return !this.#views.members.includes(process);
+  }
+
+  /** Schedules the run to be cut short after `afterMs`; null cancels that. */
+  #endAfter(afterMs: Millis | null): void {
+    if (afterMs === (this.#end?.afterMs ?? null)) return;
+    clearTimeout(this.#end?.timer);
+    this.#end = afterMs === null
+      ? null
+      : { afterMs, timer: setTimeout(() => this.#abort(), afterMs) };
+  }
+
+  #abort(): void {
+    if (this.#hasViewChanges && this.links.every(({ end }) => end === null)) this.#reportLost();
+    this.#cut.abort();
+  }
+
+  /** Reports that the run ends early, and which processes remain. */
+  #reportLost(): void {
+    if (this.#hasReportedLoss) return;
+    this.#hasReportedLoss = true;
+    const left = this.#views.members.filter((process) => this.links[process]!.isActive);
+    this.#emit({ type: "lost", processes: left });
+  }
+
+  // --- faults
+
+  #crash(link: PeerLink): void {
+    if (!link.isActive) return;
+    link.isCrashPlanned = true;
+    link.send({ type: "crash" });
+    this.faults.killed(link.process);
+    this.#emit({ type: "crash", process: link.process });
+  }
+
+  #stop(link: PeerLink, ms: Millis): void {
+    link.send({ type: "pause", ms });
+    this.faults.stopped(link.process, ms);
+    this.#emit({ type: "stop", process: link.process, ms });
+  }
+
+  /** Partitions the slots, and returns the parts with their current process numbers. */
+  #partition(
+    slots: readonly (readonly ProcessId[])[],
+    ms: Millis,
+  ): readonly (readonly ProcessId[])[] {
+    const parts = slots.map((part) => part.map((slot) => this.#slots[slot]!.link.process));
+    for (const part of parts) {
+      const from = parts.filter((other) => other !== part).flat();
+      for (const process of part) this.links[process]!.send({ type: "cut", from, ms });
+    }
+    return parts;
+  }
+
+  #handleView(view: ViewRecord): void {
+    const event = this.#views.apply(view);
+    if (event === null) return;
+    // The members may only have seen silence from a process that we know has exited.
+    const left = event.left.map(({ process, why }) => {
+      const { hasVanished, isCrashPlanned } = this.links[process]!;
+      const hasEnded = why === "silent" && (hasVanished || isCrashPlanned);
+      return { process, why: hasEnded ? "ended" as const : why };
+    });
+    this.#emit({ ...event, left });
+  }
+
+  /** Reports the processes that have no quorum. */
+  #reportNoQuorum(present: readonly PeerLink[]): void {
+    const blocked = present.filter(({ isActive, blockedBy }) => isActive && blockedBy.length > 0);
+    const text = blocked.map(({ process }) => process).join();
+    if (text === this.#blocked) return;
+    this.#blocked = text;
+    clearTimeout(this.#blockedTimer);
+    this.#blockedTimer = setTimeout(() => {
+      const without = new Set(blocked.flatMap(({ blockedBy }) => blockedBy));
+      const processes = blocked.map(({ process }) => process);
+      this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
+    }, BATCH_MS);
+  }
+
+  // --- restarts
+
+  #detectDeath(slot: Slot): void {
+    const { link, open } = slot;
+    if (!link.hasVanished || link.isCrashPlanned || open !== null) return;
+    slot.open = "unplanned";
+    this.#emit({ type: "gone", process: link.process, reason: link.failure! });
+  }
+
+  /** Admits restarted processes until the run is over. */
+  async #admitRestarted(): Promise<void> {
+    const { signal } = this.#cut;
+    for (; !signal.aborted; await pause(POLL_MS, signal)) {
+      const free = this.#slots.filter(({ link, open }) => open !== null && link.hasVanished);
+      if (free.length === 0) continue;
+      const members = await this.#observer.registered?.().catch(() => []) ?? [];
+      for (const slot of free) {
+        this.#reportOverdue(slot);
+        const { name } = slot.link.contact.member;
+        const member = members.find((each) => each.name === name);
+        if (member === undefined) continue;
+        if (!member.lasting) {
+          this.#reportOutdated(slot.link.process);
+          continue;
+        }
+        const found = await contact(member, signal, this.#observer.authenticator);
+        if (found.connection === null) continue; // This is still the dead process's registration.
+        if (this.#mayJoin) this.#admit(slot, found);
+        else found.connection.close();
+      }
+    }
+  }
+
+  #reportOverdue(slot: Slot): void {
+    if (performance.now() < slot.overdueAt) return;
+    slot.overdueAt = Infinity;
+    this.#emit({ type: "awaited", process: slot.link.process });
+  }
+
+  #reportOutdated(process: ProcessId): void {
+    if (this.#outdated.has(process)) return;
+    this.#outdated.add(process);
+    this.#emit({ type: "outdated", process });
+  }
+
+  /** Whether the group admits joiners. It stops once any process has finished. */
+  get #mayJoin(): boolean {
+    return !this.#cut.signal.aborted && this.links.length < MAX_GROUP_SIZE &&
+      this.links.every(({ end }) => end === null);
+  }
+
+  #admit(slot: Slot, found: Contact): void {
+    const before = slot.link;
+    const link = new PeerLink(this.links.length, found);
+    this.links.push(link);
+    this.returns.set(link.process, before.process);
+    slot.link = link;
+    slot.open = null;
+    slot.overdueAt = Infinity;
+    // The replacement multicasts the messages that its predecessor didn't.
+    slot.messages = Math.max(0, slot.messages - before.multicastCount);
+    this.#limits.processes++;
+    this.#limits.maxEvents += 2 * slot.messages;
+    this.#observer.viewer?.onReturned(link.process, before.process, found.member);
+    this.#emit({ type: "restart", process: link.process, formerly: before.process });
+    this.#startProcess(slot, { joins: true });
+    for (const { parts, ms } of this.#player.cuts) this.#partition(parts, ms);
+  }
+}
+
+/** Returns a random run number from 1 to 2^48 - 1. */
+function newRun(): number {
+  const [high, low] = crypto.getRandomValues(new Uint32Array(2));
+  return (high! & 0xffff) * 2 ** 32 + low! || 1;
+}
+
+/** Records the faults of a run, with timestamps from this machine's clock. */
+class FaultRecorder {
+  readonly #clock = new WallClock();
+  readonly #all: TracedFault[] = [];
+  readonly #killedAt = new Map<ProcessId, Millis>();
+
+  get all(): readonly TracedFault[] {
+    return this.#all;
+  }
+
+  /** Records when a process was asked to crash. The crash follows shortly afterwards. */
+  killed(process: ProcessId): void {
+    this.#killedAt.set(process, this.#clock.now());
+  }
+
+  /**
+   * Records that a process has exited, no earlier than its last event. Further calls have no
+   * effect.
+   */
+  crashed(process: ProcessId, lastEventAt: Millis): void {
+    if (crashedIn(this.#all).has(process)) return;
+    const at = Math.max(lastEventAt, this.#killedAt.get(process) ?? this.#clock.now());
+    this.#all.push({ kind: "crash", process, links: [], at, end: null });
+  }
+
+  stopped(process: ProcessId, ms: Millis): void {
+    this.#record({ kind: "pause", process }, ms);
+  }
+
+  cut(parts: readonly (readonly ProcessId[])[], ms: Millis): void {
+    this.#record({ kind: "partition", links: linksBetween(parts) }, ms);
+  }
+
+  #record(fault: Pick<TracedFault, "kind"> & Partial<TracedFault>, ms: Millis): void {
+    const at = this.#clock.now();
+    this.#all.push({ process: null, links: [], ...fault, at, end: at + ms });
+  }
+}

@@ -1,0 +1,150 @@
+/**
+ * A log of messages that readers consume as server-sent events, each at its own pace.
+ *
+ * A new reader gets all retained messages, and then the new ones. Each message is stored once and a
+ * reader is only a position, so a slow reader costs no memory. A reader that stalls is dropped; a
+ * browser then reconnects and resumes from its last event ID.
+ */
+
+import type { Millis } from "../../base/process.ts";
+
+export interface LiveFeedOptions {
+  /**
+   * A reader that leaves pending data unread for this long is dropped.
+   *
+   * @default {10000}
+   */
+  readonly stallMs?: Millis;
+}
+
+/** How long a browser waits before reconnecting. */
+const RETRY_MS: Millis = 1000;
+
+/** The chunk size. Small chunks show whether a reader is making progress. */
+const CHUNK_BYTES = 65_536;
+
+export class LiveFeed {
+  readonly #stallMs: Millis;
+  /** Distinguishes this feed's event IDs from those of other feeds. */
+  readonly #token = crypto.randomUUID().slice(0, 8);
+  /** Indexed by ID; null for withdrawn messages. */
+  readonly #messages: (Uint8Array<ArrayBuffer> | null)[] = [];
+  readonly #readers = new Set<Reader>();
+  readonly #first = Promise.withResolvers<void>();
+  /** Resolves when a message is published, a reader joins or leaves, or the feed ends. */
+  #changed = Promise.withResolvers<void>();
+  #ended = false;
+
+  constructor({ stallMs = 10_000 }: LiveFeedOptions = {}) {
+    this.#stallMs = stallMs;
+  }
+
+  /** The number of connected readers. */
+  get readers(): number {
+    return this.#readers.size;
+  }
+
+  /** Resolves when the first reader connects; it may have left since. */
+  get firstReader(): Promise<void> {
+    return this.#first.promise;
+  }
+
+  /** Resolves when `isEnough` accepts the reader count. */
+  async untilReaders(isEnough: (count: number) => boolean): Promise<void> {
+    while (!isEnough(this.readers)) await this.#changed.promise;
+  }
+
+  /** Appends a JSON-serializable message, and returns its ID. */
+  publish(message: unknown): number {
+    const id = this.#messages.length;
+    const text = `id: ${this.#token}-${id}\ndata: ${JSON.stringify(message)}\n\n`;
+    this.#messages.push(new TextEncoder().encode(text));
+    this.#wakeWaiters();
+    return id;
+  }
+
+  /** Withdraws a message from all readers that haven't received it yet. */
+  withdraw(id: number): void {
+    this.#messages[id] = null;
+  }
+
+  /** Ends the feed. Readers are closed once they have read everything. */
+  end(): void {
+    this.#ended = true;
+    this.#wakeWaiters();
+  }
+
+  /**
+   * Opens a reader. It resumes after `lastId` if that is from this feed, and otherwise starts at
+   * the beginning.
+   */
+  read(lastId: string | null): ReadableStream<Uint8Array<ArrayBuffer>> {
+    const reader: Reader = {
+      position: this.#positionAfter(lastId),
+      rest: new TextEncoder().encode(`retry: ${RETRY_MS}\n\n`),
+      stall: undefined,
+    };
+    this.#readers.add(reader);
+    this.#first.resolve();
+    this.#wakeWaiters();
+    return new ReadableStream({
+      pull: (controller) => this.#pull(reader, controller),
+      cancel: () => this.#leave(reader),
+    });
+  }
+
+  /** Called when the reader has consumed its previous chunk. */
+  async #pull(reader: Reader, controller: ReadableStreamDefaultController): Promise<void> {
+    clearTimeout(reader.stall);
+    while (this.#readers.has(reader) && !this.#fill(reader)) {
+      if (this.#ended) {
+        this.#leave(reader);
+        controller.close();
+        return;
+      }
+      await this.#changed.promise;
+    }
+    if (!this.#readers.has(reader)) return;
+    controller.enqueue(reader.rest.slice(0, CHUNK_BYTES));
+    reader.rest = reader.rest.subarray(CHUNK_BYTES);
+    reader.stall = setTimeout(() => {
+      this.#leave(reader);
+      controller.error(new Error("The reader has stalled"));
+    }, this.#stallMs);
+  }
+
+  /**
+   * Loads the reader's next message unless one is partly sent. Returns false if there is nothing to
+   * send.
+   */
+  #fill(reader: Reader): boolean {
+    while (reader.rest.length === 0 && reader.position < this.#messages.length) {
+      reader.rest = this.#messages[reader.position++] ?? reader.rest;
+    }
+    return reader.rest.length > 0;
+  }
+
+  #leave(reader: Reader): void {
+    if (!this.#readers.delete(reader)) return;
+    clearTimeout(reader.stall);
+    this.#wakeWaiters();
+  }
+
+  #wakeWaiters(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  #positionAfter(lastId: string | null): number {
+    const [, token, digits] = /^([0-9a-f]+)-(\d{1,15})$/.exec(lastId ?? "") ?? [];
+    return token === this.#token ? Math.min(Number(digits) + 1, this.#messages.length) : 0;
+  }
+}
+
+interface Reader {
+  /** The ID of the next message. */
+  position: number;
+  /** The unsent part of the current message. */
+  rest: Uint8Array<ArrayBuffer>;
+  stall: ReturnType<typeof setTimeout> | undefined;
+}

@@ -1,0 +1,300 @@
+/**
+ * The comparison server's end of the connection to one process: starts it, tracks its progress, and
+ * receives its results.
+ */
+
+import { Journal, type JournalColumns } from "../../history/journal.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  decodeControlReply,
+  type End,
+  type Progress,
+  type Start,
+} from "../../multicast/wire/control_messages.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
+import type { ViewRecord } from "../../base/view_record.ts";
+import type { Contact } from "./contact.ts";
+import { appendChunk, appendView, type JournalLimits } from "../../peer/host/journal_transfer.ts";
+
+/** A process that was asked for its journal is abandoned after this much silence. */
+const FINISH_TIMEOUT_MS: Millis = 5000;
+
+/** A problem at one process. */
+export interface Problem {
+  readonly process: ProcessId;
+  readonly name: string;
+  /** The problem, without the process's name: "is gone (connection reset)". */
+  readonly reason: string;
+  /** Whether the process caused the problem, rather than only waiting for others. */
+  readonly culprit: boolean;
+}
+
+/** The options of {@linkcode PeerLink.run}. */
+export interface PeerRunOptions {
+  /** Cuts the run short. */
+  readonly cut: AbortSignal;
+  /** The limits for the process's journal, which grow when others join. */
+  readonly limits: JournalLimits;
+  /** Whether the process must support fault injection. */
+  readonly plays: boolean;
+  /** Called after each message from the process. */
+  readonly onChange: () => void;
+  /** Called when the process reports a new view. */
+  readonly onView: (view: ViewRecord) => void;
+  readonly viewer: RunViewer | null;
+  /** The number of this process's events that the viewer gets. */
+  readonly shownEvents: number;
+}
+
+/** One process in one run, as seen by the comparison server. */
+export class PeerLink {
+  readonly process: ProcessId;
+  readonly contact: Contact;
+
+  /** Equal for processes that share a clock; empty until the process accepts the run. */
+  machine = "";
+  /** The region that the process reports. */
+  region: string | null = null;
+  /** The minimum delays of the process's emulated links; null without emulation. */
+  delaysMs: readonly (Millis | null)[] | null = null;
+  /** The latest progress report. */
+  progress: Progress | null = null;
+  /** The process's final report; null until it arrives. */
+  end: End | null = null;
+  /** The part of the journal received so far. */
+  journal: Journal;
+  /** Whether the process was asked to crash. */
+  isCrashPlanned = false;
+  /** Whether the connection failed or was lost. */
+  hasVanished = false;
+  #failure: string | null = null;
+  #started = false;
+  #hearsAlive = false;
+
+  constructor(process: ProcessId, contact: Contact) {
+    this.process = process;
+    this.contact = contact;
+    this.journal = new Journal(process);
+  }
+
+  /** Whether the process has accepted the run. */
+  get hasStarted(): boolean {
+    return this.#started;
+  }
+
+  /** Whether the process dropped out before the end. */
+  get isGone(): boolean {
+    return this.#failure !== null;
+  }
+
+  /** Why the process dropped out, or null. */
+  get failure(): string | null {
+    return this.#failure;
+  }
+
+  /** Whether the process is in a formed group. */
+  get isReady(): boolean {
+    return this.end !== null || (this.progress !== null && this.progress.state !== "handshake");
+  }
+
+  /** The unreachable members, while the process has no quorum; otherwise empty. */
+  get blockedBy(): readonly ProcessId[] {
+    return this.progress?.haltedBy ?? [];
+  }
+
+  /** The most recently reported paths. Not every progress report has them. */
+  get #lastPaths(): Pick<Progress, "paths"> {
+    const { paths } = this.progress ?? {};
+    return paths === undefined ? {} : { paths };
+  }
+
+  /** Whether the process is still taking part. */
+  get isActive(): boolean {
+    return this.end === null && this.#failure === null;
+  }
+
+  /** The reported number of multicasts. */
+  get multicastCount(): number {
+    return this.progress?.multicast ?? 0;
+  }
+
+  /** The time of the last received event, on the process's clock; 0 if unknown. */
+  get lastEventAt(): Millis {
+    const length = this.journal.length;
+    return length === 0 ? 0 : this.journal.wallTimeAt(length - 1) || 0;
+  }
+
+  /** Whether the process has sent any results. */
+  get hasJournal(): boolean {
+    return this.end !== null || this.journal.length > 0;
+  }
+
+  /** Sends a request, if there is a connection. */
+  send(request: ControlRequest): void {
+    void this.contact.connection?.send(request);
+  }
+
+  /** Sends a heartbeat, if the process expects them. */
+  sendHeartbeat(): void {
+    if (this.#hearsAlive) this.send({ type: "alive" });
+  }
+
+  /** Starts the run, and handles the process's replies until it ends. */
+  async run(start: Start, options: PeerRunOptions): Promise<void> {
+    const { cut, limits, onChange } = options;
+    this.journal = Journal.withCapacity(this.process, start.log ? limits.maxEvents : 0);
+    const { connection, failure } = this.contact;
+    if (connection === null) {
+      this.#failure = `can't be reached: ${failure}`;
+      this.hasVanished = true;
+      onChange();
+      return;
+    }
+    this.send(start);
+    let silence: NodeJS.Timeout | undefined;
+    const finish = () => {
+      this.send({ type: "finish" });
+      silence = setTimeout(() => {
+        this.#failure ??= "does not answer";
+        connection.close();
+      }, FINISH_TIMEOUT_MS);
+    };
+    cut.addEventListener("abort", finish);
+    if (cut.aborted) finish();
+    try {
+      while (this.end === null && this.#failure === null) {
+        const message = await connection.receive();
+        silence?.refresh();
+        this.#handleReply(message, start, options);
+        onChange();
+      }
+    } finally {
+      clearTimeout(silence);
+      cut.removeEventListener("abort", finish);
+    }
+  }
+
+  #handleReply(message: unknown, start: Start, options: PeerRunOptions): void {
+    const { limits, viewer } = options;
+    if (message === undefined) {
+      this.#failure ??= `is gone (${this.contact.connection!.closeReason})`;
+      this.hasVanished = true;
+      return;
+    }
+    try {
+      const reply: ControlReply = decodeControlReply(message);
+      switch (reply.type) {
+        case "accepted":
+          this.#started = true;
+          this.#hearsAlive = reply.hearsAlive === true;
+          this.machine = reply.machine;
+          this.region = reply.region;
+          this.delaysMs = reply.delaysMs;
+          viewer?.onJoined(this.process, reply.region, reply.machine);
+          if (!options.plays || reply.plays === true) return;
+          this.#failure = "can't play the planned faults";
+          this.contact.connection!.close();
+          return;
+        case "progress":
+          this.progress = { ...this.#lastPaths, ...reply };
+          return;
+        case "log": {
+          // Ignore leftovers from an earlier run.
+          if (!this.#started || !start.log) return;
+          const from = this.journal.length;
+          appendChunk(this.journal, reply, limits);
+          const to = Math.min(this.journal.length, options.shownEvents);
+          if (from < to) {
+            viewer?.onEvents(this.process, sliceColumns(this.journal.columns(), from, to));
+          }
+          return;
+        }
+        case "view":
+          if (!this.#started || !start.log) return;
+          appendView(this.journal, reply, limits);
+          options.onView(reply);
+          if (reply.after <= options.shownEvents) viewer?.onView(this.process, reply);
+          return;
+        case "end":
+          // Ignore the end of an earlier run that was cut short and abandoned.
+          if (!this.#started) return;
+          if (!start.log) checkDigest(reply, limits.processes);
+          this.end = reply;
+          return;
+        case "refused":
+          this.#failure = `refused to take part: ${reply.reason}`;
+          return;
+        case "error":
+          this.#failure = `failed: ${reply.reason}`;
+          return;
+      }
+    } catch (error) {
+      this.#failure = `sent malformed data (${(error as Error).message})`;
+    }
+  }
+
+  /**
+   * Returns this process's problem, or null. A planned crash isn't a problem.
+   *
+   * @param isExcluded Whether the group continued without the process.
+   */
+  problem(members: readonly Member[], isExcluded: boolean): Problem | null {
+    const { process, contact: { member: { name } } } = this;
+    if (this.isCrashPlanned && this.isGone) return null;
+    if (this.#failure !== null) return { process, name, reason: this.#failure, culprit: true };
+    if (this.end === null || this.end.complete) return null;
+    if (isExcluded) {
+      return { process, name, reason: "was outside the group when the run ended", culprit: false };
+    }
+    const awaited = [...new Set([...this.end.waitingFor, ...this.blockedBy])].map((p) =>
+      `process ${p} (${members[p]?.name ?? "?"})`
+    );
+    const reason = awaited.length === 0 ? "did not finish" : `waits for ${awaited.join(", ")}`;
+    return { process, name, reason, culprit: false };
+  }
+}
+
+/** @throws {TypeError} if there is no digest, or it is for another number of processes. */
+function checkDigest({ digest }: End, processes: number): void {
+  if (digest === null) throw new TypeError("In message end: there is no digest; is the peer old?");
+  const { senders, firstSkip, firstRepeat, firstEarly } = digest;
+  const isOfGroup = senders.length === processes &&
+    [firstSkip, firstRepeat, firstEarly].every((first) => (first?.sender ?? 0) < processes);
+  if (!isOfGroup) throw new TypeError("In message end: the digest is of another group");
+}
+
+function sliceColumns(
+  { kind, sender, seq, time, at }: JournalColumns,
+  from: number,
+  to: number,
+): SeenEvents {
+  return {
+    kind: kind.subarray(from, to),
+    sender: sender.subarray(from, to),
+    seq: seq.subarray(from, to),
+    time: time.subarray(from, to),
+    at: at.subarray(from, to),
+  };
+}
+
+/** Receives a run's events as they happen. */
+export interface RunViewer {
+  /** The maximum total number of streamed events; each process gets at least one. */
+  readonly maxEvents: number;
+  /** Called when a process joins, with the region and machine it reports. */
+  readonly onJoined: (process: ProcessId, region: string | null, machine: string) => void;
+  /** Called when a process has been restarted, before it joins. */
+  readonly onReturned: (process: ProcessId, formerly: ProcessId, member: Member) => void;
+  /** Called with a process's events since the last call. */
+  readonly onEvents: (process: ProcessId, events: SeenEvents) => void;
+  /** Called when a process installs a view, after its preceding events. */
+  readonly onView: (process: ProcessId, view: ViewRecord) => void;
+}
+
+/**
+ * A slice of a process's journal columns; see `history/journal.ts`. The arrays are views, and must
+ * not be retained.
+ */
+export type SeenEvents = Readonly<Pick<JournalColumns, "kind" | "sender" | "seq" | "time" | "at">>;

@@ -1,0 +1,85 @@
+/** The faults and view changes of a run, as the comparison server observes them. */
+
+import type { Departure, ViewRecord } from "../../base/view_record.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+
+export interface ViewChangeEvent {
+  readonly type: "view";
+  /** The view number, starting at 1. */
+  readonly number: number;
+  readonly members: readonly ProcessId[];
+  /** The processes that joined or rejoined. */
+  readonly joined: readonly ProcessId[];
+  readonly left: readonly { readonly process: ProcessId; readonly why: Departure }[];
+  /** How long the change blocked the other members; null if unknown. */
+  readonly pauseMs: Millis | null;
+}
+
+export type GroupRunEvent =
+  /** The process was killed as planned. */
+  | { readonly type: "crash"; readonly process: ProcessId }
+  /** The process exited unexpectedly. */
+  | { readonly type: "gone"; readonly process: ProcessId; readonly reason: string }
+  /** A restarted process takes over a dead one's slot, and requests admission. */
+  | { readonly type: "restart"; readonly process: ProcessId; readonly formerly: ProcessId }
+  /** A planned restart is overdue. */
+  | { readonly type: "awaited"; readonly process: ProcessId }
+  /** The process was restarted with an older version, which can't join. */
+  | { readonly type: "outdated"; readonly process: ProcessId }
+  /** The process is paused for `ms`. */
+  | { readonly type: "stop"; readonly process: ProcessId; readonly ms: Millis }
+  /** The network is partitioned for `ms`. */
+  | {
+    readonly type: "cut";
+    readonly parts: readonly (readonly ProcessId[])[];
+    readonly ms: Millis;
+  }
+  | ViewChangeEvent
+  /**
+   * These processes have no quorum without the others. An empty list means that all have resumed.
+   */
+  | {
+    readonly type: "halted";
+    readonly processes: readonly ProcessId[];
+    readonly without: readonly ProcessId[];
+  }
+  /** The run ends early for lack of a quorum. At most these processes remain. */
+  | { readonly type: "lost"; readonly processes: readonly ProcessId[] };
+
+/** Merges the members' view reports into one sequence of view changes. */
+export class ViewTracker {
+  #number = 1;
+  #members: readonly ProcessId[];
+
+  /** @param members The members of the first view. */
+  constructor(members: readonly ProcessId[]) {
+    this.#members = members;
+  }
+
+  /** The members of the latest view. */
+  get members(): readonly ProcessId[] {
+    return this.#members;
+  }
+
+  /** Handles a process's view report. Returns the change, or null if the view is already known. */
+  apply(view: ViewRecord): ViewChangeEvent | null {
+    const { number, members, restored, since, at } = view;
+    if (number <= this.#number) return null;
+    const before = this.#members;
+    this.#number = number;
+    this.#members = members;
+    const departures = new Map(view.left.map(({ process, why }) => [process, why]));
+    // A joiner's report doesn't say which processes left, or why.
+    for (const process of before) {
+      if (!members.includes(process) && !departures.has(process)) departures.set(process, "silent");
+    }
+    return {
+      type: "view",
+      number,
+      members,
+      joined: members.filter((process) => !before.includes(process) || departures.has(process)),
+      left: [...departures].map(([process, why]) => ({ process, why })),
+      pauseMs: restored > 0 ? null : Math.max(0, at - since),
+    };
+  }
+}

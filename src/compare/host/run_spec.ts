@@ -1,0 +1,44 @@
+/** The specification of a run, and the callbacks that observe it. */
+
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Load, Progress } from "../../multicast/wire/control_messages.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
+import type { RunViewer } from "./peer_link.ts";
+import type { GroupRunEvent } from "./run_events.ts";
+
+export interface RunSpec extends Load {
+  /** The number of senders, which are the first processes; the others only listen. */
+  readonly senders: number;
+  /** The run is cut short after this time. */
+  readonly timeoutMs: Millis;
+  /** How long a process may be silent before the others remove it, if they support view changes. */
+  readonly failureTimeoutMs: Millis;
+  readonly plan: FaultPlan;
+}
+
+export interface RunProgress {
+  readonly multicast: number;
+  readonly delivered: number;
+  /** How many messages each process has multicast and delivered, by number. */
+  readonly processes: readonly Readonly<Pick<Progress, "multicast" | "delivered">>[];
+  /** For each awaited process, the number of processes waiting for it. */
+  readonly awaited: ReadonlyMap<ProcessId, number>;
+  /** The process that limits all others, if any. */
+  readonly slowest: ProcessId | null;
+}
+
+export interface RunObserver {
+  /** Aborted to cut the run short. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: RunProgress) => void;
+  /** Called for each fault and view change, with the time since the group formed. */
+  readonly onEvent?: (event: GroupRunEvent, atMs: Millis) => void;
+  /** Receives the processes' events as they happen, if they keep logs. */
+  readonly viewer?: RunViewer | null | undefined;
+  /** Authenticates the connections to restarted processes. */
+  readonly authenticator?: Authenticator | undefined;
+  /** Lists the registered members, to find restarted processes. */
+  readonly registered?: () => Promise<readonly Member[]>;
+}

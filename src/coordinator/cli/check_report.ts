@@ -1,0 +1,98 @@
+/** The output of `mpcomm coordinator check`. */
+
+import { nameList, oneLine } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { affectedMembers, type CheckOutcome, type LostData } from "../host/repair/findings.ts";
+import { describeRange } from "../../persistent/protocol/messages.ts";
+
+/** Prints the details, then the verdict. */
+export function reportCheck(terminal: Terminal, store: string, outcome: CheckOutcome): void {
+  const { result, findings, original } = outcome;
+  const { problems, lost, state, messages, answers } = findings;
+  for (const problem of problems) {
+    terminal.event({ event: "problem", text: problem });
+    terminal.result(`Problem: ${oneLine(problem)}`);
+  }
+  for (const loss of lost) {
+    const members = affectedMembers(loss, state);
+    terminal.event({ event: "lost", ...loss, affected: members });
+    terminal.result(describeLoss(loss, members));
+  }
+  for (const { first, last } of state?.history.deletions ?? []) {
+    const affected = affectedMembers({ what: "messages", first, last }, state);
+    terminal.event({ event: "recorded", what: "deletion", first, last, affected });
+    const rest = affected.length === 0 ? "" : `; not yet notified: ${nameList(affected)}`;
+    terminal.print(`Recorded earlier: the loss of ${describeRange(first, last)}${rest}`);
+  }
+  for (const { after, upTo, at } of state?.history.restores ?? []) {
+    terminal.event({ event: "recorded", what: "restore", after, upTo, at });
+    const rest = upTo > after ? `, which lost at least ${describeRange(after + 1, upTo)}` : "";
+    terminal.print(`Recorded earlier: a restore to message ${after}${rest}`);
+  }
+  if (result === "whole" && findings.hasChecksums === false) {
+    terminal.notice(
+      "An earlier version created this file without checksums, so changed bytes may go unnoticed. " +
+        "A copy made by mpcomm coordinator migrate has them.",
+    );
+  }
+  const members = state?.members.length ?? 0;
+  terminal.event({
+    event: "check",
+    store,
+    result,
+    whole: result === "whole",
+    losses: lost.length,
+    members,
+    messages,
+    answers,
+    lastSeq: state?.lastSeq ?? null,
+    original: original ?? null,
+  });
+  terminal.result(
+    `${oneLine(store)} ${formatVerdict(outcome, `members: ${members}, messages: ${messages}`)}`,
+  );
+}
+
+function formatVerdict(
+  { result, findings: { lost, state }, original }: CheckOutcome,
+  counts: string,
+): string {
+  if (result === "whole") return `is whole (${counts})`;
+  if (state === null) return "is damaged, and nothing in it can be saved: restore a backup";
+  if (result === "damaged") {
+    return `is damaged (readable: ${counts}). Stop its coordinators, and run this command with ` +
+      "--repair, or restore a backup";
+  }
+  const how = lost.length === 0 ? "without any loss" : "with the losses above";
+  const kept = original === undefined ? "" : `. The damaged file is kept as ${oneLine(original)}`;
+  return `is repaired, ${how} (saved: ${counts})${kept}`;
+}
+
+function describeLoss(loss: LostData, affected: readonly string[]): string {
+  switch (loss.what) {
+    case "messages":
+      return `Lost: ${describeRange(loss.first, loss.last)}, needed by ` +
+        (affected.length === 0 ? "no known member" : nameList(affected, Infinity));
+    case "end":
+      return loss.upTo > loss.after
+        ? `Lost: ${
+          describeRange(loss.after + 1, loss.upTo)
+        } and any later changes, which affects all members`
+        : `May be lost: whatever came after message ${loss.after}, which affects all members`;
+    case "members": {
+      const names = loss.hasUnknown ? [...loss.ids, "an unknown number of members"] : loss.ids;
+      return `Lost: the records of ${
+        nameList(names, Infinity)
+      }; they are readmitted when they join`;
+    }
+    case "answers":
+      return `Lost: the answers to ${
+        loss.count === 0 ? "some" : `at least ${loss.count}`
+      } recent ` +
+        "requests; if a participant repeats one, it is done twice";
+    case "history":
+      return "Lost: the history of restores and deletions, if the store had one";
+    case "name":
+      return "Lost: the store's name; members may take it for a new store, and miss or repeat messages";
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * `mpcomm coordinator`: the coordinator of a persistent multicast.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import type { Command } from "../../cli/command.ts";
+import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { file } from "../../cli/values/path.ts";
+import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
+import { seconds } from "../../cli/values/numbers.ts";
+import { word } from "../../cli/values/keywords.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
+import type { CoordinatorOptions } from "./run_coordinator.ts";
+
+const parser = merge(
+  object("Arguments", {
+    config: maybeArgument(file("CONFIG"), "A file with the port and td"),
+  }),
+  object("Options", {
+    listen: maybe("--listen", listenAddress(), "Where to listen (TCP); port 0 means any free port"),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address at which others reach this coordinator, behind NAT or in a cloud. It is " +
+        "printed for participants, and other coordinators relay requests to it; port 0 stands for " +
+        "the port of --listen (default: the address of --listen, or for 0.0.0.0 this machine's " +
+        "network address)",
+    ),
+    td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
+    store: defaulted(
+      "--store",
+      storeLocation(),
+      DEFAULT_STORE,
+      "Where messages and members are stored: a file, created if it doesn't exist; " +
+        "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +
+        "can share; or :memory:",
+    ),
+    acknowledge: maybe(
+      "--acknowledge",
+      word({ metavar: "LEVEL", noun: "level", known: ["disk", "majority"] }),
+      "Refuse to run unless acknowledged messages are on disk, or at least on a majority of the " +
+        "NATS servers (default: accept the store's level, and report it)",
+    ),
+    fresh: toggle(["--fresh"], "Delete all members and messages from the store first"),
+  }),
+  object("With NATS", {
+    monitor: maybe(
+      "--monitor",
+      connectAddresses(),
+      "The servers' monitoring endpoints, separated by commas; they show whether a server syncs " +
+        "its writes (default: each server's port plus 4000)",
+    ),
+  }),
+  secretOptions,
+  serviceOptions,
+  outputOptions,
+);
+
+export const command: Command<CoordinatorOptions> = {
+  usage: [
+    "coordinator CONFIG [OPTIONS]",
+    "coordinator --listen HOST:PORT --td SECONDS",
+  ],
+  description: [
+    "Runs the coordinator of a persistent multicast over TCP. It puts all messages into one " +
+    "sequence, delivers them to the participants that are online, and keeps them for those " +
+    "that are offline.",
+    "td is the persistence threshold. A member that reconnects within td gets every message that " +
+    "it missed; one that reconnects later gets only those sent in the last td seconds.",
+    "CONFIG has two lines: the port (or HOST:PORT; a port alone is open to other machines too), " +
+    "and td in seconds. Options override it.",
+    "By default the store is one SQLite file, which only one coordinator can use at a time. " +
+    "Acknowledged messages are on disk; after a restart, the coordinator continues where it left " +
+    "off. Messages that no member needs any more are deleted. With --store :memory:, everything " +
+    "is lost when the process exits.",
+    "With --store nats://..., any number of coordinators serve the same group, which stays " +
+    "available while one of them and a majority of the NATS servers are running. One is the " +
+    "leader, and the others relay requests to it; give participants the addresses of all. " +
+    "Acknowledged messages are on disk only if the servers run with sync_interval: always, which " +
+    "the coordinator detects and reports. /NAME at the end of the URL names the group.",
+    "A NATS login goes into the URL, or into variables: NATS_USER with NATS_PASSWORD or " +
+    "NATS_PASSWORD_FILE, NATS_TOKEN or NATS_TOKEN_FILE, or the file in NATS_CREDS or NATS_NKEY. " +
+    "tls:// requires TLS. NATS_CA names the file of a private authority, NATS_CERT and " +
+    "NATS_KEY those of a client certificate, and NATS_TLS_FIRST=true is for servers with " +
+    "handshake_first.",
+    "Commands, one per line: status, remove ID (a member that won't come back), help, quit. The " +
+    "end of stdin doesn't stop the coordinator. With --json, stdout has the events listening, " +
+    "member, link, store, role, acknowledgement, status and warning.",
+  ],
+  parser,
+  examples: {
+    "coordinator --listen 127.0.0.1:5000 --td 60": "for processes on this machine",
+    "coordinator c.conf --store group.db --fresh": "from a file, with an empty group",
+    "coordinator --listen 0.0.0.0:5000 --td 2 --store :memory: --json":
+      "for a test, with other machines",
+    "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --acknowledge disk":
+      "one of several",
+  },
+  check({ config, listen, td }) {
+    if (config !== undefined) return;
+    if (listen === undefined) throw new UsageError("--listen is missing (or a config file)");
+    if (td === undefined) throw new UsageError("--td is missing (or a config file)");
+  },
+  async run(options, terminal) {
+    return await (await import("./run_coordinator.ts")).runCoordinator(options, terminal);
+  },
+};

@@ -1,0 +1,54 @@
+/** `mpcomm coordinator status`: shows the state of a coordinator and its members. */
+
+import { merge, object } from "@optique/core/constructs";
+import type { Command } from "../../cli/command.ts";
+import { maybe, outputOptions, required, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { connectAddresses } from "../../cli/values/address.ts";
+import { duration } from "../../cli/values/quantities.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import type { CoordinatorStatusOptions } from "./run_status.ts";
+
+const parser = merge(
+  object("Options", {
+    coordinator: required(
+      "--coordinator",
+      connectAddresses(),
+      "The coordinator to ask, or several separated by commas",
+    ),
+    watch: toggle(["--watch"], "Keep polling until Ctrl-C"),
+    interval: maybe(
+      "--interval",
+      duration({ minMs: 100, maxMs: 3_600_000 }),
+      "How often --watch polls (default: 1s)",
+    ),
+  }),
+  secretOptions,
+  outputOptions,
+);
+
+export const command: Command<CoordinatorStatusOptions> = {
+  usage: ["coordinator status --coordinator HOST:PORT"],
+  description: [
+    "Lists the members of a persistent multicast, whether each is online, and how many messages " +
+    "are waiting for it. With --json, it prints one event, status.",
+    "With --watch, a terminal shows the latest status in place; a pipe gets one status after " +
+    "another, and --json an event for each. While no coordinator answers, the command reports " +
+    "that and keeps polling.",
+  ],
+  parser,
+  examples: {
+    "coordinator status --coordinator 127.0.0.1:5000": "a table",
+    "coordinator status --coordinator 10.0.0.5:5000 --json": "one JSON object",
+    "coordinator status --coordinator 127.0.0.1:5000 --watch": "a table that stays up to date",
+  },
+  check({ watch, interval }) {
+    if (interval !== undefined && !watch) {
+      throw new UsageError("--interval: only works with --watch");
+    }
+  },
+  async run(options, terminal) {
+    const { runCoordinatorStatus } = await import("./run_status.ts");
+    return await runCoordinatorStatus(options, terminal);
+  },
+};

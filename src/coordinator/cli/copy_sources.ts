@@ -1,0 +1,191 @@
+/** Opens the source store of a backup, restore or migration. */
+
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { TransientError } from "../../os/transient_error.ts";
+import type { Address } from "../../base/address.ts";
+import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
+import type { CoordinatorStatus } from "../host/coordinator_events.ts";
+import { FileSource } from "../host/copy/file_source.ts";
+import { DamagedSource, type StoreHead, type StoreSource } from "../host/copy/store_copy.ts";
+import { ReplicatedStore } from "../host/copy/stream_source.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { UnusableStoreError } from "../host/replication/nats_errors.ts";
+import { repairCommand } from "../host/sqlite/sqlite_errors.ts";
+import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
+import { totalTimeoutMs } from "./run_status.ts";
+import { serverError, whyInUse, withServerErrors } from "./open_replica.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
+
+export interface CopySource extends AsyncDisposable {
+  /** The path, or the URL without credentials. */
+  readonly name: string;
+  /** Null for a replicated store. */
+  readonly path: string | null;
+  /**
+   * If the source is known to be an older copy of its store, as a backup is, the highest sequence
+   * number that the store is known to have had. Otherwise null.
+   */
+  readonly lostUpTo: number | null;
+  readonly read: StoreSource;
+  /** Converts a read failure into the error to report. */
+  wrapError(error: Error): Error;
+}
+
+export interface SourceOptions {
+  /** Whether the store's coordinators may be running. */
+  readonly mayRun: boolean;
+  readonly signal: AbortSignal;
+  readonly terminal: Terminal;
+}
+
+const REPAIR_STREAM = "`mpcomm coordinator check --repair` with this URL";
+
+const NOT_STORED =
+  "a store in memory can't be copied or checked: only a file or NATS JetStream can";
+
+/** Opens a store. `option` names it in errors, and is undefined for a positional argument. */
+export async function openSource(
+  option: string | undefined,
+  text: string,
+  options: SourceOptions,
+): Promise<CopySource> {
+  const natsLocation = option === undefined ? null : parseNatsUrl(option, text);
+  if (natsLocation !== null) return await openReplicated(option!, natsLocation, options);
+  const wrapError = (error: Error) =>
+    inputError(
+      error,
+      option,
+      error instanceof DamagedSource
+        ? `${text}: ${error.message}; ${repairCommand(text)} saves the rest`
+        : undefined,
+    );
+  if (text === IN_MEMORY) throw wrapError(new Error(NOT_STORED));
+  try {
+    const file = FileSource.open(text, options.mayRun);
+    return {
+      name: text,
+      path: text,
+      lostUpTo: file.loss?.upTo ?? null,
+      read: (sink) => file.copyTo(sink, options.signal),
+      wrapError,
+      [Symbol.asyncDispose]: () => Promise.resolve(file[Symbol.dispose]()),
+    };
+  } catch (error) {
+    throw wrapError(error as Error);
+  }
+}
+
+async function openReplicated(
+  option: string,
+  natsLocation: NatsLocation,
+  { mayRun, signal, terminal }: SourceOptions,
+): Promise<CopySource> {
+  const name = formatNatsUrl(natsLocation);
+  await using undo = new AsyncDisposableStack();
+  const jetStream = await withServerErrors(
+    option,
+    natsLocation,
+    () => JetStream.connect(natsLocation),
+  );
+  undo.defer(() => jetStream.close());
+  const store = new ReplicatedStore(jetStream, signal);
+  await withServerErrors(option, natsLocation, async () => {
+    if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
+    if (!mayRun) await refuseIfInUse(store);
+  });
+  undo.move();
+  return {
+    name,
+    path: null,
+    lostUpTo: null,
+    async read(sink) {
+      const state = await store.copyTo(sink, (problem) => terminal.warn(`${name}: ${problem}`));
+      if (!mayRun) await refuseIfInUse(store); // A coordinator may have started in the meantime.
+      return state;
+    },
+    wrapError: (error) =>
+      serverError(
+        option,
+        natsLocation,
+        error instanceof DamagedSource
+          ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM} saves the rest`)
+          : error,
+      ),
+    [Symbol.asyncDispose]: () => jetStream.close(),
+  };
+}
+
+/** @throws {Unusable} with a transient cause if the store has a live leader. */
+export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
+  const reason = await whyInUse(store);
+  if (reason !== null) throw new UnusableStoreError(reason, { cause: new TransientError(reason) });
+}
+
+/**
+ * Asks a coordinator where its store is, and opens it directly. No message passes through the
+ * coordinator, so a user who can't read the store gets no data.
+ */
+export async function openSourceOfCoordinator(
+  coordinators: readonly Address[],
+  secret: SecretOptions,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<CopySource> {
+  const status = await fetchStoreLocation(coordinators, secret, terminal, signal);
+  const { location } = status;
+  const advice = "run this on the coordinator's machine, or name the store with --store";
+  const source = await openSource("--coordinator", location, { mayRun: true, signal, terminal })
+    .catch((error: Error) => {
+      const reason = error.message.replace(/^--coordinator: /, "");
+      // A NATS login problem can be fixed on this machine, as its error explains.
+      const remedy = error.cause instanceof UnusableStoreError ? "" : `: ${advice}`;
+      const message = `--coordinator: its store can't be read from here (${reason})${remedy}`;
+      throw new (error instanceof UsageError ? UsageError : Error)(message, { cause: error });
+    });
+  return {
+    ...source,
+    async read(sink) {
+      const state = await source.read(sink);
+      if (matchesStatus(state, status)) return state;
+      throw new UsageError(
+        `--coordinator: here, ${location} isn't the store that it uses: ${advice}`,
+      );
+    },
+    wrapError: (error) => error instanceof UsageError ? error : source.wrapError(error),
+  };
+}
+
+/** Returns the status of a coordinator whose store can be read by another process. */
+export async function fetchStoreLocation(
+  coordinators: readonly Address[],
+  secret: SecretOptions,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<CoordinatorStatus & { readonly location: string }> {
+  const client = new CoordinatorClient(coordinators, await createAuthenticator(secret, terminal));
+  const status = await client.status({ timeoutMs: totalTimeoutMs(coordinators), signal });
+  const { location } = status;
+  if (location === undefined) {
+    throw new UsageError(
+      "--coordinator: it runs an earlier version, which doesn't report where its store is: use " +
+        "--store, and stop the coordinator first if that is a file",
+    );
+  }
+  if (location === IN_MEMORY) throw new UsageError(`--coordinator: ${NOT_STORED}`);
+  return { ...status, location };
+}
+
+/**
+ * Whether a store is the one that an earlier status describes, rather than a different one or an
+ * older copy.
+ */
+export function matchesStatus(
+  { store, lastSeq, history }: StoreHead,
+  status: CoordinatorStatus,
+): boolean {
+  const isSame = store === status.store || history.restores.at(-1)?.store === status.store;
+  return isSame && lastSeq >= status.lastSeq;
+}

@@ -1,0 +1,172 @@
+/**
+ * Opens the destination of a backup, restore or migration, and refuses to replace anything that
+ * must be kept.
+ */
+
+import { realpathSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { writeStoreFile } from "../host/copy/file_target.ts";
+import { ReplacedFile } from "../host/copy/replaced_file.ts";
+import {
+  type CopyOptions,
+  type CopyResult,
+  lostUpTo,
+  type StoreHead,
+  type StoreSource,
+} from "../host/copy/store_copy.ts";
+import { ReplicatedStore } from "../host/copy/stream_source.ts";
+import { writeReplicatedStore } from "../host/copy/stream_target.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { fileIdentity } from "../host/sqlite/sqlite_open.ts";
+import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
+import { type CopySource, refuseIfInUse } from "./copy_sources.ts";
+import { serverError, withServerErrors } from "./open_replica.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
+
+export interface CopyTarget extends AsyncDisposable {
+  /** The path, or the URL without credentials. */
+  readonly name: string;
+  /** Whether a copy has started replacing the target and hasn't finished. */
+  readonly isIncomplete: boolean;
+  /**
+   * Returns the highest sequence number that is known to be lost if `state` replaces the target.
+   */
+  lostUpTo(state: StoreHead): number;
+  write(source: StoreSource, options: CopyOptions): Promise<CopyResult>;
+  /** Removes as much of an unfinished copy as possible, synchronously. */
+  abandon(): void;
+  /** Converts a write failure into the error to report. */
+  wrapError(error: Error): Error;
+}
+
+export interface TargetOptions {
+  readonly source: CopySource;
+  /** Whether an existing store may be replaced. */
+  readonly isFresh: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** The suffixes of a store's files. */
+const STORE_SUFFIXES = ["", "-wal", "-shm", "-journal", "-marker", "-reserve", "-lock"];
+
+/** Opens the destination store that an option names. */
+export async function openTarget(
+  option: string,
+  text: string,
+  options: TargetOptions,
+): Promise<CopyTarget> {
+  const location = parseNatsUrl(option, text);
+  if (location !== null) return await openReplicated(option, location, options);
+  return openFile(option, text, options.source, false, (replaced) => {
+    replaced.requireStore();
+    if (!options.isFresh) throw storeExistsError(text);
+  });
+}
+
+/** Opens the destination of a backup. */
+export function openBackupTarget(path: string, source: CopySource, isFresh: boolean): CopyTarget {
+  return openFile(undefined, path, source, true, (replaced) => {
+    if (replaced.isBackup || isFresh) return;
+    throw new Error(`${path} already exists and isn't a backup; --fresh replaces it`);
+  });
+}
+
+/** @param allow Throws if the existing file may not be replaced. */
+function openFile(
+  option: string | undefined,
+  path: string,
+  source: CopySource,
+  isBackup: boolean,
+  allow: (replaced: ReplacedFile) => void,
+): CopyTarget {
+  const wrapError = (error: Error) => inputError(error, option);
+  using resources = new DisposableStack();
+  let replaced: ReplacedFile;
+  try {
+    if (path === IN_MEMORY) throw new Error("a copy in memory would be lost immediately");
+    if (source.path !== null && isPartOf(source.path, path)) {
+      throw new Error(`${path} belongs to the store that is copied`);
+    }
+    replaced = resources.use(new ReplacedFile(path));
+    if (replaced.hasContents) allow(replaced);
+  } catch (error) {
+    throw wrapError(error as Error);
+  }
+  resources.move();
+  let discard = () => {};
+  return {
+    name: path,
+    isIncomplete: false,
+    lostUpTo: (state) => replaced.lostUpTo(state),
+    async write(read, options) {
+      const copy = await writeStoreFile(path, read, {
+        ...options,
+        isBackup,
+        beforeChange: () => replaced.release(),
+        onTempFile: (given) => discard = given,
+      });
+      // The marker's information is now in the new store's history.
+      if (!isBackup) rmSync(`${realpathSync(path)}-marker`, { force: true });
+      return copy;
+    },
+    abandon: () => discard(),
+    wrapError,
+    [Symbol.asyncDispose]: () => Promise.resolve(replaced[Symbol.dispose]()),
+  };
+}
+
+/** Whether `path` refers to one of a store's files, or to a name that one may get. */
+function isPartOf(store: string, path: string): boolean {
+  const realStore = realpathSync(store);
+  const hasFolder = fileIdentity(dirname(path)) !== null;
+  const realPath = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
+  const file = fileIdentity(path);
+  return STORE_SUFFIXES.map((suffix) => realStore + suffix)
+    .some((part) => part === realPath || (file !== null && fileIdentity(part) === file));
+}
+
+async function openReplicated(
+  option: string,
+  location: NatsLocation,
+  { isFresh, signal }: TargetOptions,
+): Promise<CopyTarget> {
+  const name = formatNatsUrl(location);
+  await using undo = new AsyncDisposableStack();
+  const jetStream = await withServerErrors(option, location, () => JetStream.connect(location));
+  undo.defer(() => jetStream.close());
+  const store = new ReplicatedStore(jetStream, signal);
+  const refuseIfOccupied = async () => {
+    if (!isFresh && await store.isUsed()) throw inputError(storeExistsError(name), option);
+    await refuseIfInUse(store);
+  };
+  await withServerErrors(option, location, refuseIfOccupied);
+  const replaced = await withServerErrors(option, location, () => store.head());
+  undo.move();
+  let isIncomplete = false;
+  return {
+    name,
+    get isIncomplete() {
+      return isIncomplete;
+    },
+    lostUpTo: (state) => lostUpTo(state, replaced),
+    async write(read, options) {
+      const copy = await writeReplicatedStore(jetStream, read, {
+        ...options,
+        replaced: store,
+        beforeChange: refuseIfOccupied, // A coordinator may have started in the meantime.
+        onChanged: () => isIncomplete = true,
+      });
+      isIncomplete = false;
+      return copy;
+    },
+    abandon: () => {}, // An incomplete copy stays, so that no coordinator starts with an empty store.
+    wrapError: (error) => serverError(option, location, error),
+    [Symbol.asyncDispose]: () => jetStream.close(),
+  };
+}
+
+function storeExistsError(name: string): UsageError {
+  return new UsageError(`there is a store at ${name} already; --fresh replaces it`);
+}

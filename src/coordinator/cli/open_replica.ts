@@ -1,0 +1,218 @@
+/**
+ * Starts `mpcomm coordinator` with a replicated store. It waits for the servers, runs every check
+ * that could refuse the start, and binds its port. Only then does it delete or create anything.
+ */
+
+import type { StreamInfo } from "@nats-io/jetstream";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { externalHosts } from "../../net/own_addresses.ts";
+import { pause } from "../../os/pause.ts";
+import {
+  type Address,
+  advertisedAddress,
+  formatAddress,
+  isLoopback,
+  isUnspecified,
+} from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_events.ts";
+import { ReplicatedStore } from "../host/copy/stream_source.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { UnusableStoreError } from "../host/replication/nats_errors.ts";
+import { ReplicaHost } from "../host/replication/replica_host.ts";
+import {
+  findAcknowledgement,
+  isUncertain,
+  predictAcknowledgement,
+} from "../host/replication/acknowledgement.ts";
+import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
+import type { CoordinatorConfig } from "../../persistent/cli/persistent_config.ts";
+import { formatNatsUrl } from "./store_option.ts";
+
+/** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */
+const MONITOR_OFFSET = 4000;
+
+const RETRY_MS: Millis = 250;
+
+/** How long the servers may still count one that has just exited. */
+const UNCERTAIN_MS: Millis = 6000;
+
+/** The options of `mpcomm coordinator` that affect how a replicated store is opened. */
+export interface ReplicaOptions {
+  readonly advertise?: Address | undefined;
+  readonly acknowledge?: string | undefined;
+  readonly fresh: boolean;
+  readonly monitor?: readonly Address[] | undefined;
+}
+
+export interface StartupContext {
+  readonly config: CoordinatorConfig;
+  readonly authenticator: Authenticator;
+  readonly terminal: Terminal;
+  readonly stop: AbortSignal;
+  readonly onEvent: (event: CoordinatorEvent) => void;
+  /** Throws if the durability of acknowledgements is too low. */
+  readonly check: (acknowledgement: Acknowledgement) => void;
+}
+
+/** Waits for the servers and starts listening. Returns null if it is stopped first. */
+export async function openReplica(
+  location: NatsLocation,
+  options: ReplicaOptions,
+  { config, authenticator, terminal, stop, onEvent, check }: StartupContext,
+): Promise<ReplicaHost | null> {
+  let lastWarning = "";
+  const withRetries = async <T>(operation: () => Promise<T>): Promise<T | null> => {
+    for (; !stop.aborted; await pause(RETRY_MS, stop)) {
+      try {
+        return await withServerErrors("--store", location, operation);
+      } catch (error) {
+        const { message, cause } = error as Error;
+        if (error instanceof UsageError || cause instanceof UnusableStoreError) throw error;
+        if (message !== lastWarning) terminal.warn(`${lastWarning = message}; trying again`);
+      }
+    }
+    return null;
+  };
+  const jetStream = await withRetries(() => JetStream.connect(location));
+  if (jetStream === null) return null;
+  await using undo = new AsyncDisposableStack();
+  undo.defer(() => jetStream.close());
+  const monitors = options.monitor ?? defaultMonitors(location);
+  const needsDisk = options.acknowledge === "disk";
+  const findAndCheck = async (
+    find: typeof findAcknowledgement,
+  ): Promise<Acknowledgement | null> => {
+    let found = await withRetries(() => find(jetStream, monitors));
+    const end = performance.now() + (needsDisk ? UNCERTAIN_MS : 0);
+    while (found !== null && isUncertain(found) && performance.now() < end) {
+      await pause(RETRY_MS, stop);
+      found = await withRetries(() => find(jetStream, monitors));
+    }
+    if (found !== null) check(found);
+    return found;
+  };
+
+  const isNew = await withRetries(() => inspect(jetStream, options.fresh));
+  if (isNew === null) return null;
+  // Every stream guarantees at least `majority`, so only `disk` needs a prediction.
+  let acknowledgement: Acknowledgement | null = { means: "majority" };
+  if (!isNew) acknowledgement = await findAndCheck(findAcknowledgement);
+  else if (needsDisk) acknowledgement = await findAndCheck(predictAcknowledgement);
+  if (acknowledgement === null) return null;
+  const isLocal = location.servers.every(({ host }) => isLoopback(host));
+  if (authenticator.seal !== null && !jetStream.isEncrypted && !isLocal) {
+    terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: give them TLS");
+  }
+  const advertise = (listening: Address) =>
+    chooseAdvertisedAddress(listening, options.advertise, jetStream.server?.client_ip);
+  const host = await ReplicaHost.listen(config.listen, {
+    tdMs: config.tdMs,
+    jetStream,
+    location: formatNatsUrl(location),
+    monitors,
+    acknowledgement,
+    advertise,
+    authenticator,
+    onEvent,
+  });
+  undo.defer(() => host.close());
+
+  if (options.fresh) {
+    await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
+  }
+  await withRetries(() => jetStream.create());
+  if (isNew) acknowledgement = await findAndCheck(findAcknowledgement);
+  const stream = await withRetries(() => jetStream.describe());
+  if (acknowledgement === null || stop.aborted) return null;
+  for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
+  host.acknowledgement = acknowledgement;
+  undo.move();
+  return host;
+}
+
+/** Refuses an unusable store without changing anything. Returns whether its stream will be new. */
+async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean> {
+  const { stream } = await jetStream.admin.inspect();
+  const unsafe = jetStream.admin.unsafeSettings();
+  if (isFresh) await refuseIfInUse(jetStream);
+  else if (unsafe !== null) throw new UnusableStoreError(unsafe);
+  await jetStream.requirePingAccess();
+  return isFresh || stream === null;
+}
+
+/** Returns advice if the store wouldn't recover from being full. */
+function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowledgement): string[] {
+  if (stream === null) return [];
+  const { config } = stream;
+  const warnings = whyStuckWhenFull(config.name, { ...config });
+  const unmonitored = servers.find(({ state, syncs }) => state !== "away" && syncs === null);
+  if (unmonitored !== undefined && servers.length > 1 && config.max_bytes <= 0) {
+    warnings.push(
+      `the free space of ${unmonitored.name} is unknown, so the group stops if the servers reach ` +
+        "their max_file_store: give them monitoring endpoints (http_port, and --monitor here), or " +
+        `give the stream ${config.name} a lower max_bytes`,
+    );
+  }
+  return warnings;
+}
+
+/** Runs an operation on the servers, and adds their URL to any error. */
+export async function withServerErrors<T>(
+  option: string,
+  location: NatsLocation,
+  operation: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await operation();
+  } catch (error) {
+    throw serverError(option, location, error as Error);
+  }
+}
+
+/** Adds the servers' URL to an error. */
+export function serverError(option: string, location: NatsLocation, error: Error): Error {
+  if (error instanceof UsageError) return error;
+  const message = `${formatNatsUrl(location)}: ${error.message}`;
+  return error instanceof UnusableStoreError
+    ? inputError(error, option, message)
+    : new Error(message, { cause: error });
+}
+
+/** Returns why the store must not be touched if a coordinator is serving it, otherwise null. */
+export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
+  const leader = await store.leader();
+  if (leader === null) return null;
+  return `the coordinator at ${formatAddress(leader.address)} is using this store: ` +
+    "stop all of its coordinators first";
+}
+
+async function refuseIfInUse(jetStream: JetStream): Promise<void> {
+  const reason = await whyInUse(new ReplicatedStore(jetStream));
+  // Not transient: a service manager that retried would erase the store at the next failover.
+  if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
+}
+
+function defaultMonitors({ servers }: NatsLocation): Address[] {
+  return servers.map(({ host, port }) => ({ host, port: port + MONITOR_OFFSET }))
+    .filter(({ port }) => port < 2 ** 16);
+}
+
+/**
+ * Returns the address at which other coordinators reach this one.
+ *
+ * @param seen This machine's address as a server sees it.
+ */
+function chooseAdvertisedAddress(
+  listening: Address,
+  given: Address | undefined,
+  seen = "",
+): Address {
+  if (given !== undefined) return advertisedAddress(listening, given);
+  if (!isUnspecified(listening.host)) return listening;
+  const host = seen !== "" && !isLoopback(seen) ? seen : externalHosts()[0] ?? "127.0.0.1";
+  return { host, port: listening.port };
+}

@@ -1,0 +1,111 @@
+/** Runs `mpcomm coordinator check`. */
+
+import {
+  EXIT_SUCCESS,
+  EXIT_USAGE,
+  EXIT_VIOLATED,
+  inputError,
+  UsageError,
+} from "../../cli/exit_codes.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { type CopyOptions, SourceError } from "../host/copy/store_copy.ts";
+import { ReplicatedStore } from "../host/copy/stream_source.ts";
+import { checkFile } from "../host/repair/file_check.ts";
+import { repairFile } from "../host/repair/file_repair.ts";
+import { type CheckOutcome, checkOutcome } from "../host/repair/findings.ts";
+import { checkStream, repairStream } from "../host/repair/stream_check.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { fileError } from "../host/sqlite/sqlite_errors.ts";
+import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
+import { reportCheck } from "./check_report.ts";
+import { fetchStoreLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
+import { withServerErrors } from "./open_replica.ts";
+import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { SecretOptions } from "../../cli/secret_option.ts";
+import type { Address } from "../../base/address.ts";
+
+/** The options of `mpcomm coordinator check`. */
+export interface CoordinatorCheckOptions extends SecretOptions, OutputOptions {
+  readonly argument?: string | undefined;
+  readonly store?: string | undefined;
+  readonly coordinator?: readonly Address[] | undefined;
+  readonly repair: boolean;
+}
+
+/** Checks or repairs a store, and returns the exit code. */
+export async function runCheck(
+  options: CoordinatorCheckOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { argument, store, coordinator, repair } = options;
+  using signals = catchSignals({ terminal });
+  const copyOptions: CopyOptions = {
+    signal: signals.stop,
+    onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),
+  };
+  try {
+    const status = coordinator &&
+      await fetchStoreLocation(coordinator, options, terminal, signals.stop);
+    const option = status ? "--coordinator" : store === undefined ? "STORE" : "--store";
+    const text = status?.location ?? argument ?? store ?? DEFAULT_STORE;
+    if (text === IN_MEMORY) throw new UsageError(`${option}: a store in memory can't be checked`);
+    const location = parseNatsUrl(option, text);
+    const outcome = location === null
+      ? await checkFileStore(text, repair, copyOptions)
+      : await checkNatsStore(option, location, repair, copyOptions);
+    const { state } = outcome.findings;
+    if (status && outcome.result === "whole" && !matchesStatus(state!, status)) {
+      throw new UsageError(
+        `--coordinator: here, ${text} isn't the store that it uses: run this on the coordinator's machine`,
+      );
+    }
+    reportCheck(terminal, location === null ? text : formatNatsUrl(location), outcome);
+    return exitCodeFor(outcome);
+  } catch (error) {
+    if (!signals.stop.aborted) throw error;
+    terminal.warn("stopped; nothing has changed");
+    return signals.exitCode(1);
+  } finally {
+    terminal.progress("");
+  }
+}
+
+function exitCodeFor({ result, findings }: CheckOutcome): number {
+  if (result === "damaged") return EXIT_USAGE;
+  return findings.lost.length === 0 ? EXIT_SUCCESS : EXIT_VIOLATED;
+}
+
+async function checkFileStore(
+  path: string,
+  isRepair: boolean,
+  copyOptions: CopyOptions,
+): Promise<CheckOutcome> {
+  try {
+    return isRepair
+      ? await repairFile(path, copyOptions)
+      : checkOutcome((await checkFile(path, copyOptions)).findings);
+  } catch (error) {
+    throw inputError(fileError(error instanceof SourceError ? error.cause : error, path));
+  }
+}
+
+function checkNatsStore(
+  option: string,
+  location: NatsLocation,
+  isRepair: boolean,
+  copyOptions: CopyOptions,
+): Promise<CheckOutcome> {
+  return withServerErrors(option, location, async () => {
+    const jetStream = await JetStream.connect(location);
+    try {
+      if (!isRepair) return checkOutcome(await checkStream(jetStream, copyOptions));
+      await refuseIfInUse(new ReplicatedStore(jetStream, copyOptions.signal));
+      return await repairStream(jetStream, copyOptions);
+    } finally {
+      await jetStream.close();
+    }
+  });
+}

@@ -1,0 +1,244 @@
+/** Runs `mpcomm coordinator`. */
+
+import { resolve } from "node:path";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../cli/service.ts";
+import { isInBackground } from "../../cli/terminal/standard_input.ts";
+import { quote } from "../../cli/quote.ts";
+import { catchSignals, surviveFileSizeLimit } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { formatSeconds } from "../../cli/values/numbers.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { CoordinatorHost } from "../host/coordinator_host.ts";
+import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
+import type {
+  Acknowledgement,
+  CoordinatorEvent,
+  CoordinatorStatus,
+  RunningCoordinator,
+} from "../host/coordinator_events.ts";
+import { SqliteMessageLog } from "../host/sqlite/sqlite_message_log.ts";
+import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
+import { ACKNOWLEDGEMENTS } from "../../persistent/protocol/messages.ts";
+import { removeMember } from "./run_status.ts";
+import {
+  describeAcknowledgement,
+  reportAcknowledgement,
+  reportEvent,
+  reportStatus,
+} from "./coordinator_output.ts";
+import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
+import {
+  type CoordinatorConfig,
+  loadCoordinatorConfig,
+} from "../../persistent/cli/persistent_config.ts";
+import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
+import {
+  advertisedField,
+  printReachability,
+  warnAboutMalformed,
+  warnIfExposed,
+} from "../../cli/warnings.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { Millis } from "../../base/process.ts";
+
+/** The options of `mpcomm coordinator`. */
+export interface CoordinatorOptions
+  extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
+  readonly config?: string | undefined;
+  readonly listen?: Address | undefined;
+  readonly td?: Millis | undefined;
+  readonly store: string;
+}
+
+const COMMANDS = "Commands: status, remove ID (a member that won't come back), help, quit";
+
+/** Runs the coordinator until it is stopped, and returns the exit code. */
+export async function runCoordinator(
+  options: CoordinatorOptions,
+  terminal: Terminal,
+): Promise<number> {
+  using signals = catchSignals({ terminal });
+  using _fileSizeLimit = surviveFileSizeLimit();
+  const config = await resolveConfig(options);
+  const natsLocation = parseNatsUrl("--store", options.store);
+  const authenticator = await createAuthenticator(options, terminal);
+  const check = (acknowledgement: Acknowledgement) => requireDurability(options, acknowledgement);
+  const failed = Promise.withResolvers<never>();
+  let storeFailure: string | null = null;
+  const onEvent = (event: CoordinatorEvent) => {
+    if (event.type === "store") storeFailure = event.failure;
+    reportEvent(event, config.tdMs, terminal);
+    try {
+      if (event.type === "acknowledgement") check(event.acknowledgement);
+    } catch (error) {
+      // Not a usage error, because the same options were accepted at the start.
+      failed.reject(new Error((error as Error).message, { cause: error }));
+    }
+  };
+  const context = { config, authenticator, terminal, stop: signals.stop, onEvent, check };
+  const host = natsLocation === null
+    ? await openFile(options, context)
+    : await (await import("./open_replica.ts")).openReplica(natsLocation, options, context);
+  if (host === null) return signals.exitCode(0);
+  try {
+    const store = natsLocation === null ? options.store : formatNatsUrl(natsLocation);
+    printStartup(host, store, config, options.advertise, terminal);
+    warnIfExposed(host.address.host, authenticator, terminal);
+    if ("begin" in host) host.begin();
+    serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
+    const quit = runCommands(host, authenticator, terminal, signals.stop);
+    await Promise.race([signals.untilStopped(), quit, host.failed, failed.promise]);
+  } finally {
+    await host.close();
+  }
+  warnAboutMalformed(host.stats.malformed, terminal);
+  if (storeFailure === null) return signals.exitCode(0);
+  terminal.error(`the last write to the store failed: ${storeFailure}`);
+  return signals.exitCode(1);
+}
+
+/** Options override the config file. */
+async function resolveConfig(
+  { config, listen, td }: CoordinatorOptions,
+): Promise<CoordinatorConfig> {
+  let fromFile: CoordinatorConfig | undefined;
+  try {
+    if (config !== undefined) fromFile = await loadCoordinatorConfig(config);
+  } catch (error) {
+    throw inputError(error);
+  }
+  return { listen: (listen ?? fromFile?.listen)!, tdMs: (td ?? fromFile?.tdMs)! };
+}
+
+/**
+ * @throws {UsageError} if the durability of acknowledgements is lower than requested.
+ * @throws {Error} if it is unknown, because a server's monitoring endpoint doesn't answer.
+ */
+function requireDurability(
+  { acknowledge }: CoordinatorOptions,
+  acknowledgement: Acknowledgement,
+): void {
+  const levels: readonly (string | undefined)[] = ACKNOWLEDGEMENTS;
+  if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
+  const message = `--acknowledge: ${acknowledge} was asked for, but ${
+    describeAcknowledgement(acknowledgement)
+  }`;
+  const isKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??
+    true;
+  throw isKnown ? new UsageError(message) : new Error(message);
+}
+
+async function openFile(
+  { store, fresh, monitor }: CoordinatorOptions,
+  { config: { listen, tdMs }, authenticator, onEvent, check }: StartupContext,
+): Promise<CoordinatorHost> {
+  if (monitor !== undefined) {
+    throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
+  }
+  if (store === IN_MEMORY) check({ means: "memory" });
+  const log = () => {
+    try {
+      return SqliteMessageLog.open(store, { fresh });
+    } catch (error) {
+      throw inputError(error, "--store");
+    }
+  };
+  const location = store === IN_MEMORY ? store : resolve(store);
+  return await CoordinatorHost.listen(listen, { tdMs, log, location, authenticator, onEvent });
+}
+
+function printStartup(
+  host: RunningCoordinator,
+  store: string,
+  { tdMs }: CoordinatorConfig,
+  advertise: Address | undefined,
+  terminal: Terminal,
+): void {
+  const address = formatAddress(host.address);
+  const { acknowledgement, stats: { status } } = host;
+  const storeName = store === IN_MEMORY ? "memory" : store;
+  const contents = status === null
+    ? ""
+    : ` (members: ${status.members.length}, messages kept: ${status.kept})`;
+  terminal.event({
+    event: "listening",
+    address,
+    ...advertisedField(host.address, advertise),
+    td: tdMs / 1000,
+    store,
+    acknowledgement,
+  });
+  terminal.print(
+    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${storeName}${contents}; ` +
+      "Ctrl-C stops it",
+  );
+  if (store === IN_MEMORY) {
+    terminal.warn(
+      "nothing is stored on disk: members and messages are lost when this process ends",
+    );
+  } else if (acknowledgement.servers !== undefined) {
+    reportAcknowledgement(acknowledgement, terminal);
+  }
+  printReachability(host.address, terminal, advertise);
+}
+
+/** Executes commands from stdin until `quit`. Never resolves if stdin ends first. */
+async function runCommands(
+  host: RunningCoordinator,
+  authenticator: Authenticator,
+  terminal: Terminal,
+  stop: AbortSignal,
+): Promise<void> {
+  // Reading from the terminal would suspend a background process.
+  if (!(terminal.isStdinTerminal && await isInBackground())) {
+    for (;;) {
+      const line = await nextLine(terminal, stop);
+      if (line === null) break;
+      const command = line.trim();
+      const [, id] = /^remove\s+(\S+)$/.exec(command) ?? [];
+      if (command === "quit") return;
+      try {
+        if (command === "status") reportStatus(await fetchStatus(host, authenticator), terminal);
+        else if (command === "help") terminal.notice(COMMANDS);
+        else if (id !== undefined) {
+          await removeMember(localAddress(host.address), id, authenticator, terminal);
+        } else if (command !== "") {
+          terminal.error(`unknown command ${quote(command)}: status, remove ID or quit`);
+        }
+      } catch (error) {
+        terminal.error((error as Error).message);
+      }
+    }
+  }
+  await new Promise(() => {});
+}
+
+/** A replicated coordinator sends a request like any client, so that the leader answers. */
+async function fetchStatus(
+  host: RunningCoordinator,
+  authenticator: Authenticator,
+): Promise<CoordinatorStatus> {
+  if (host instanceof CoordinatorHost) return host.status();
+  return await new CoordinatorClient(localAddress(host.address), authenticator).status({
+    isOnce: true,
+  });
+}
+
+/** Returns the address at which this machine reaches the coordinator. */
+function localAddress({ host, port }: Address): Address {
+  if (!isUnspecified(host)) return { host, port };
+  return { host: host.includes(":") ? "::1" : "127.0.0.1", port };
+}
+
+/** Returns null at the end of stdin, or if stdin can't be read. */
+async function nextLine(terminal: Terminal, stop: AbortSignal): Promise<string | null> {
+  try {
+    return await terminal.nextLine(stop);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Runs `mpcomm coordinator backup`, `restore` and `migrate`. Each chooses a source and a target,
+ * and copies the source into the target.
+ */
+
+import { UsageError } from "../../cli/exit_codes.ts";
+import { catchSignals, surviveFileSizeLimit } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { type CopyResult, SourceError, withRestore } from "../host/copy/store_copy.ts";
+import { type CopySource, openSource, openSourceOfCoordinator } from "./copy_sources.ts";
+import { type CopyTarget, openBackupTarget, openTarget } from "./copy_targets.ts";
+import { DEFAULT_STORE, parseNatsUrl } from "./store_option.ts";
+import { describeRange } from "../../persistent/protocol/messages.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { SecretOptions } from "../../cli/secret_option.ts";
+import type { Address } from "../../base/address.ts";
+
+/** The options of `mpcomm coordinator backup`. */
+export interface CoordinatorBackupOptions extends SecretOptions, OutputOptions {
+  readonly file: string;
+  readonly store?: string | undefined;
+  readonly coordinator?: readonly Address[] | undefined;
+  readonly fresh: boolean;
+}
+
+/** The options of `mpcomm coordinator restore`. */
+export interface CoordinatorRestoreOptions extends OutputOptions {
+  readonly file: string;
+  readonly store: string;
+  readonly fresh: boolean;
+}
+
+/** The options of `mpcomm coordinator migrate`. */
+export interface CoordinatorMigrateOptions extends OutputOptions {
+  readonly from: string;
+  readonly to: string;
+  readonly fresh: boolean;
+}
+
+/** The source and target of one command. */
+interface Plan {
+  readonly command: "backup" | "restore" | "migrate";
+  openSource(signal: AbortSignal): Promise<CopySource>;
+  openTarget(source: CopySource, signal: AbortSignal): Promise<CopyTarget>;
+  /** Returns the message for a successful copy. */
+  summary(from: string, to: string, contents: string): string;
+}
+
+/** Writes a backup, and returns the exit code. */
+export function runBackup(options: CoordinatorBackupOptions, terminal: Terminal): Promise<number> {
+  const { file, store = DEFAULT_STORE, coordinator, fresh } = options;
+  requireFile(file);
+  return runPlan({
+    command: "backup",
+    openSource: (signal) =>
+      coordinator === undefined
+        ? openSource("--store", store, { mayRun: true, signal, terminal })
+        : openSourceOfCoordinator(coordinator, options, terminal, signal),
+    openTarget: (source) => Promise.resolve(openBackupTarget(file, source, fresh)),
+    summary: (from, to, contents) => `Backed up ${from} to ${to} (${contents})`,
+  }, terminal);
+}
+
+/** Creates a store from a backup, and returns the exit code. */
+export function runRestore(
+  options: CoordinatorRestoreOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { file, store, fresh } = options;
+  requireFile(file);
+  return runPlan({
+    command: "restore",
+    openSource: (signal) => openSource(undefined, file, { mayRun: false, signal, terminal }),
+    openTarget: (source, signal) =>
+      openTarget("--store", store, { source, isFresh: fresh, signal }),
+    summary: (from, to, contents) =>
+      `Restored ${from} to ${to} (${contents}). Start coordinators with --store ${to}`,
+  }, terminal);
+}
+
+/** Migrates a store, and returns the exit code. */
+export function runMigration(
+  { from, to, fresh }: CoordinatorMigrateOptions,
+  terminal: Terminal,
+): Promise<number> {
+  // Two URLs may name the same stream, which --fresh would destroy.
+  if (parseNatsUrl("--from", from) !== null && parseNatsUrl("--to", to) !== null) {
+    throw new UsageError("one of --from and --to must be a file: migrate to a file, and from that");
+  }
+  return runPlan({
+    command: "migrate",
+    openSource: (signal) => openSource("--from", from, { mayRun: false, signal, terminal }),
+    openTarget: (source, signal) => openTarget("--to", to, { source, isFresh: fresh, signal }),
+    summary: (from, to, contents) =>
+      `Copied ${from} to ${to} (${contents}). From now on, start coordinators only with --store ${to}`,
+  }, terminal);
+}
+
+function requireFile(path: string): void {
+  if (parseNatsUrl("FILE", path) === null) return;
+  throw new UsageError("a backup is a file: give the URL to --store");
+}
+
+async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
+  let target: CopyTarget | undefined;
+  using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
+  using _fileSizeLimit = surviveFileSizeLimit();
+  await using resources = new AsyncDisposableStack();
+  try {
+    const source = resources.use(await plan.openSource(signals.stop));
+    target = resources.use(await plan.openTarget(source, signals.stop));
+    const copy = await copyBetween(source, target, plan, signals.stop, terminal);
+    report(plan, source, target, copy, terminal);
+    return 0;
+  } catch (error) {
+    if (target?.isIncomplete) {
+      terminal.warn(`${target.name} can't be used until this command has been run again`);
+    }
+    if (!signals.stop.aborted) throw error;
+    if (!target?.isIncomplete) terminal.warn("stopped; nothing has changed");
+    return signals.exitCode(1);
+  }
+}
+
+/** A copy, and whether it was recorded as a restore. */
+interface Outcome extends CopyResult {
+  readonly isRestore: boolean;
+}
+
+async function copyBetween(
+  source: CopySource,
+  target: CopyTarget,
+  { command }: Plan,
+  signal: AbortSignal,
+  terminal: Terminal,
+): Promise<Outcome> {
+  let isRestore = false;
+  try {
+    const copy = await target.write(async (sink) => {
+      const state = await source.read(sink);
+      if (command === "backup") return state;
+      const upTo = Math.max(target.lostUpTo(state), source.lostUpTo ?? 0);
+      // A migration is a restore too if it copies a backup, or replaces a later state of the store.
+      isRestore = command === "restore" || source.lostUpTo !== null || upTo > state.lastSeq;
+      return isRestore ? withRestore(state, upTo) : state;
+    }, {
+      signal,
+      onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),
+    });
+    return { ...copy, isRestore };
+  } catch (error) {
+    throw error instanceof SourceError
+      ? source.wrapError(error.cause)
+      : target.wrapError(error as Error);
+  } finally {
+    terminal.progress("");
+  }
+}
+
+function report(
+  plan: Plan,
+  source: CopySource,
+  target: CopyTarget,
+  outcome: Outcome,
+  terminal: Terminal,
+) {
+  const { state: { store, lastSeq, members, history }, messages, answers, isRestore } = outcome;
+  const restore = isRestore ? history.restores.at(-1)! : undefined;
+  terminal.event({
+    event: "ok",
+    command: plan.command,
+    from: source.name,
+    to: target.name,
+    messages,
+    members: members.length,
+    answers,
+    ...(plan.command === "migrate" && !isRestore ? {} : { store, lastSeq }),
+    ...(restore === undefined ? {} : { lostUpTo: restore.upTo }),
+  });
+  const contents = `members: ${members.length}, messages: ${messages}`;
+  terminal.print(plan.summary(source.name, target.name, contents));
+  if (restore === undefined) return;
+  terminal.print(
+    restore.upTo > lastSeq
+      ? `This loses ${describeRange(lastSeq + 1, restore.upTo)}. Members will be notified.`
+      : `Any messages after number ${lastSeq} are lost. Members will be notified.`,
+  );
+}

@@ -1,0 +1,62 @@
+/** Runs `mpcomm coordinator status` and `mpcomm coordinator remove`. */
+
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
+import { CoordinatorClient, newRequestId } from "../../persistent/host/coordinator_client.ts";
+import type { MemberId } from "../../persistent/protocol/messages.ts";
+import { reportStatus } from "./coordinator_output.ts";
+import { watchStatus } from "./watch_status.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+
+/** The options of `mpcomm coordinator status`. */
+export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
+  readonly coordinator: readonly Address[];
+  readonly watch: boolean;
+  readonly interval?: Millis | undefined;
+}
+
+/** Removes a member whose process has exited. Returns whether it succeeded. */
+export async function removeMember(
+  coordinator: Coordinators,
+  id: MemberId,
+  authenticator: Authenticator,
+  terminal: Terminal,
+): Promise<boolean> {
+  const request = newRequestId();
+  const reply = await new CoordinatorClient(coordinator, authenticator)
+    .send({ type: "deregister", request, id }, { timeoutMs: totalTimeoutMs(coordinator) });
+  if (reply.type === "ok") return true;
+  terminal.error(reply.reason.replace(/: register first$/, ""));
+  return false;
+}
+
+/** The timeout per coordinator. */
+const TIMEOUT_MS = 3000;
+
+/** The default polling interval of `--watch`. */
+const INTERVAL_MS = 1000;
+
+/** Returns a timeout that allows each of these coordinators to be tried. */
+export function totalTimeoutMs(coordinators: Coordinators): number {
+  return TIMEOUT_MS * [coordinators].flat().length;
+}
+
+/** Prints a coordinator's status, and returns the exit code. */
+export async function runCoordinatorStatus(
+  options: CoordinatorStatusOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const authenticator = await createAuthenticator(options, terminal);
+  const client = new CoordinatorClient(options.coordinator, authenticator);
+  const timeoutMs = totalTimeoutMs(options.coordinator);
+  if (options.watch) {
+    const fetchStatus = (signal: AbortSignal) => client.status({ timeoutMs, isOnce: true, signal });
+    return await watchStatus(fetchStatus, options.interval ?? INTERVAL_MS, terminal);
+  }
+  reportStatus(await client.status({ timeoutMs }), terminal);
+  return 0;
+}

@@ -1,0 +1,133 @@
+/** Parses the location of a store: a file, or `nats://HOST:PORT,HOST:PORT/NAME`. */
+
+import type { ValueParser } from "@optique/core/valueparser";
+import { inputError } from "../../cli/exit_codes.ts";
+import { parseAddress } from "../../cli/values/address.ts";
+import { file } from "../../cli/values/path.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts";
+
+/** Looks up an environment variable. Returns undefined if it is empty or unset. */
+type Variables = (name: string) => string | undefined;
+
+export const DEFAULT_STORE = "coordinator.db";
+
+/** The default port and group name. */
+const DEFAULT_NATS_PORT = 4222;
+const DEFAULT_NAME = "mpcomm";
+
+const SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
+
+/**
+ * The value parser for a file or URL. A URL is parsed later, so that no parser error shows its
+ * password.
+ */
+export function storeLocation(): ValueParser<"sync", string> {
+  return { ...file(), metavar: "STORE" };
+}
+
+/**
+ * Parses the URL of a replicated store. Returns null if the text is a file name. Each server may
+ * repeat the scheme, as the NATS tools require. Login settings that aren't in the URL come from
+ * those tools' environment variables.
+ *
+ * @throws {UsageError} that names the option, but never includes a password.
+ */
+export function parseNatsUrl(
+  option: string,
+  text: string,
+  variable: Variables = (name) => Deno.env.get(name) || undefined,
+): NatsLocation | null {
+  const scheme = SCHEME.exec(text)?.[1]?.toLowerCase();
+  if (scheme === undefined && !/^nats:/i.test(text)) return null;
+  try {
+    if (scheme !== "nats" && scheme !== "tls") {
+      throw new SyntaxError("expected a file, or nats://HOST:PORT,HOST:PORT,HOST:PORT");
+    }
+    let login: string | undefined;
+    // A password may contain commas and slashes, so extract it first.
+    const rest = text.replace(
+      /(^|,)\s*(?:nats|tls):\/\/(?:((?:(?!:\/\/).)*)@)?/gi,
+      (_, comma, own) => {
+        login ??= own;
+        return comma;
+      },
+    );
+    const [hosts = "", name = ""] = rest.replace(/\/(?=,)/g, "").split(/\/(.*)/s);
+    return {
+      servers: hosts.split(",").map((host, index) => parseServer(host.trim(), index)),
+      name: parseName(name.replace(/\/$/, "")),
+      isTls: scheme === "tls",
+      isTlsFirst: parseSwitch("NATS_TLS_FIRST", variable),
+      ...parseLogin(login, variable),
+    };
+  } catch (error) {
+    throw inputError(error, option);
+  }
+}
+
+/** Formats the URL without credentials. */
+export function formatNatsUrl({ servers, name, isTls }: NatsLocation): string {
+  const path = name === DEFAULT_NAME ? "" : `/${name}`;
+  return `${isTls ? "tls" : "nats"}://${servers.map(formatAddress).join(",")}${path}`;
+}
+
+/** A login without its `@` looks like a server, so errors don't quote the text. */
+function parseServer(text: string, index: number): Address {
+  if (text === "") {
+    throw new SyntaxError("a server is missing: expected nats://HOST:PORT,HOST:PORT");
+  }
+  if (text.includes("@")) throw new SyntaxError("a user and a password go right after nats://");
+  try {
+    return parseAddress(/:[^\]]*$/.test(text) ? text : `${text}:${DEFAULT_NATS_PORT}`, 1);
+  } catch (error) {
+    const fault = /has no port from [^:]*/.exec((error as Error).message)?.[0] ?? "is malformed";
+    throw new SyntaxError(
+      `server ${index + 1} of the URL ${fault}: expected nats://[USER:PASSWORD@]HOST:PORT`,
+    );
+  }
+}
+
+function parseName(text: string): string {
+  if (/^[\w-]{0,64}$/.test(text)) return text || DEFAULT_NAME;
+  throw new SyntaxError(
+    "the end of the URL isn't a valid group name: use up to 64 letters, digits, - and _",
+  );
+}
+
+function parseSwitch(name: string, variable: Variables): boolean {
+  const value = variable(name)?.trim() ?? "false";
+  if (/^(?:true|yes|on|1)$/i.test(value)) return true;
+  if (/^(?:false|no|off|0)$/i.test(value)) return false;
+  throw new SyntaxError(`${name} must be true or false`);
+}
+
+/** A login in the URL overrides the variables for the user, password and token. */
+function parseLogin(login: string | undefined, variable: Variables): NatsLogin {
+  const files = (...names: FileVariable[]) =>
+    Object.fromEntries(names.map((name) => [name, variable(name)]).filter(([, path]) => path));
+  const refuseBoth = (one: string, other: string) => {
+    if (variable(one) && variable(other)) {
+      throw new SyntaxError(`both ${one} and ${other} are set: unset one of them`);
+    }
+  };
+  refuseBoth("NATS_CREDS", "NATS_NKEY");
+  const keys = files("NATS_CREDS", "NATS_NKEY", "NATS_CERT", "NATS_KEY", "NATS_CA");
+  if (login !== undefined) {
+    const [user, pass] = login.split(/:(.*)/s).map((part) =>
+      part.replace(/(?:%[\da-f]{2})+/gi, decodeURIComponent)
+    );
+    return pass === undefined ? { token: user, files: keys } : { user, pass, files: keys };
+  }
+  refuseBoth("NATS_PASSWORD", "NATS_PASSWORD_FILE");
+  refuseBoth("NATS_TOKEN", "NATS_TOKEN_FILE");
+  const user = variable("NATS_USER");
+  const pass = variable("NATS_PASSWORD");
+  const token = variable("NATS_TOKEN");
+  if (user === undefined && variable("NATS_PASSWORD_FILE")) {
+    throw new SyntaxError("NATS_PASSWORD_FILE is set, but NATS_USER isn't");
+  }
+  const secrets = files("NATS_PASSWORD_FILE", "NATS_TOKEN_FILE");
+  return { user, pass, token, files: { ...keys, ...secrets } };
+}

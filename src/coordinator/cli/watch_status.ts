@@ -1,0 +1,105 @@
+/** Runs `mpcomm coordinator status --watch`, which polls until it is stopped. */
+
+import { oneLine } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { captureOutput, LivePanel } from "../../cli/terminal/live_panel.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { wrapWords } from "../../cli/terminal/text_layout.ts";
+import { pause } from "../../os/pause.ts";
+import type { Millis } from "../../base/process.ts";
+import type { CoordinatorStatus } from "../host/coordinator_events.ts";
+import { reportStatus } from "./coordinator_output.ts";
+
+interface View extends Disposable {
+  show(status: CoordinatorStatus): void;
+  /** Reports that a poll got no answer. */
+  showFailure(reason: string): void;
+}
+
+/**
+ * Prints the status once per interval, and returns the exit code.
+ *
+ * @param fetchStatus Rejects with a one-line message if there is no answer.
+ */
+export async function watchStatus(
+  fetchStatus: (signal: AbortSignal) => Promise<CoordinatorStatus>,
+  intervalMs: Millis,
+  terminal: Terminal,
+): Promise<number> {
+  using signals = catchSignals({ terminal });
+  const { stop } = signals;
+  using view = LivePanel.isSupported(terminal)
+    ? new LiveView(terminal)
+    : new AppendingView(terminal);
+  while (!stop.aborted) {
+    const nextAt = performance.now() + intervalMs;
+    const answer = await fetchStatus(stop).catch((error: Error) => error.message);
+    if (stop.aborted) break;
+    if (typeof answer === "string") view.showFailure(answer);
+    else view.show(answer);
+    await terminal.waitForRoom(stop);
+    await pause(nextAt - performance.now(), stop);
+  }
+  return signals.exitCode(0);
+}
+
+/** Redraws the status on a terminal. The last status stays visible while no coordinator answers. */
+class LiveView implements View {
+  readonly #terminal: Terminal;
+  readonly #panel: LivePanel;
+  #latest = "";
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+    this.#panel = new LivePanel(terminal);
+  }
+
+  show(status: CoordinatorStatus): void {
+    const text = captureOutput((page) => reportStatus(status, page), this.#terminal);
+    this.#latest = `${this.#terminal.dim(timeNow())}\n${text}`;
+    this.#panel.show(this.#latest);
+  }
+
+  showFailure(reason: string): void {
+    const { red, width } = this.#terminal;
+    const lines = wrapWords(`${oneLine(reason)}; trying again`, 0, width).split("\n");
+    this.#panel.show(`${lines.map((line) => red(line)).join("\n")}\n${this.#latest}`);
+  }
+
+  [Symbol.dispose](): void {
+    this.#panel.close();
+  }
+}
+
+/** Appends each status, for pipes and programs. An outage is reported once. */
+class AppendingView implements View {
+  readonly #terminal: Terminal;
+  #isUnreachable = false;
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+  }
+
+  show(status: CoordinatorStatus): void {
+    if (this.#isUnreachable) this.#terminal.notice("The coordinator answers now");
+    this.#isUnreachable = false;
+    this.#terminal.result(timeNow());
+    reportStatus(status, this.#terminal);
+    this.#terminal.result("");
+  }
+
+  showFailure(reason: string): void {
+    if (this.#isUnreachable) return;
+    this.#isUnreachable = true;
+    this.#terminal.event({ event: "warning", reason });
+    this.#terminal.warn(`${reason}; trying again`);
+  }
+
+  [Symbol.dispose](): void {
+    // Everything is printed already.
+  }
+}
+
+function timeNow(): string {
+  return new Date().toISOString().replace(/\.\d+/, "");
+}

@@ -1,0 +1,351 @@
+/**
+ * Runs the coordinator protocol on real sockets. With a file store it lives as long as the process;
+ * with a replicated store, for one term as leader.
+ *
+ * Each turn is one transaction: it commits, then replies, then delivers.
+ */
+
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { CoordinatorCore } from "../../persistent/protocol/coordinator.ts";
+import type { CoordinatorOutbox } from "../../persistent/protocol/message_log.ts";
+import {
+  type LinkCloseReason,
+  type MemberId,
+  type Message,
+  type Reply,
+  type Request,
+  startsSession,
+} from "../../persistent/protocol/messages.ts";
+import type { HistoryLog, LogPosition, Timeline } from "../../persistent/protocol/store_history.ts";
+import { peekReceive, RequestConnections, type RequestHandler } from "./request_connections.ts";
+import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_events.ts";
+import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
+
+/** The delivery settings in production. */
+export const PUSH_OPTIONS = {
+  /** More messages than arrive during one acknowledgement round trip. */
+  windowMessages: 4096,
+  /** Longer than a member needs to log one push. */
+  pushPauseMs: 1,
+  busyPauseTimes: 5,
+  /** A page is one frame. Members up to four windows behind are served from memory. */
+  limits: { pageMessages: 512, keptMessages: 16_384 },
+} as const;
+
+/**
+ * A turn ends after this many requests even if more are waiting, which bounds the latency of the
+ * first ones.
+ */
+const REQUESTS_PER_TURN = 512;
+
+/** How long a `status` request waits for the store. Shorter than the client's timeout. */
+const CONFIRMATION_TIMEOUT_MS = 1500;
+
+/** The parts that depend on the kind of store. */
+export interface ActiveCoordinatorOptions<Core> {
+  /** The persistence threshold. */
+  readonly tdMs: Millis;
+  readonly authenticator: Authenticator | undefined;
+  /** The wall-clock time. */
+  now(): Millis;
+  /** Creates the protocol core. */
+  createCore(outbox: CoordinatorOutbox): Core;
+  /** Returns the store's name, history and counters. */
+  log(
+    core: Core,
+  ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
+  /** Calls `onConfirmed` once no other coordinator can have newer state. */
+  confirm(core: Core, onConfirmed: () => void): void;
+  /** Returns the reason to report if the confirmation times out. */
+  whyUnconfirmed?(): string;
+  /** Returns the store-specific fields of the status. */
+  describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
+  onTurn?(): void;
+  onEvent(event: CoordinatorEvent): void;
+  /** Called on a fatal error. */
+  onError(error: unknown): void;
+}
+
+interface Sample {
+  readonly at: number;
+  readonly count: number;
+}
+
+/** The minimum sampling interval and the number of samples. Rates cover the last five seconds. */
+const SAMPLE_INTERVAL_MS = 1000;
+const SAMPLES = 5;
+
+/** Measures the rate of a monotonic counter. */
+class RateMeter {
+  #samples: Sample[];
+
+  /** @param at The start time, in milliseconds on a monotonic clock. */
+  constructor(at: number, count: number) {
+    this.#samples = [{ at, count }];
+  }
+
+  /** Takes a sample if the latest one is old enough. Call it about once per second. */
+  sample(at: number, count: number): void {
+    if (at - this.#samples.at(-1)!.at < SAMPLE_INTERVAL_MS) return;
+    this.#samples = [...this.#samples.slice(1 - SAMPLES), { at, count }];
+  }
+
+  /** The rate since the oldest sample. */
+  perSecond(at: number, count: number): number {
+    const { at: from, count: before } = this.#samples[0]!;
+    return at > from ? ((count - before) / (at - from)) * 1000 : 0;
+  }
+}
+
+export class ActiveCoordinator<Core extends CoordinatorCore>
+  implements CoordinatorOutbox, RequestHandler, DeliveryHandler {
+  readonly core: Core;
+  readonly #options: ActiveCoordinatorOptions<Core>;
+  readonly #clients = new RequestConnections(this);
+  readonly #links: DeliveryConnections;
+  readonly #timer = new WakeUpTimer(() => this.endTurn());
+  readonly #startedAt: Millis;
+  readonly #stored: RateMeter;
+  readonly #delivered: RateMeter;
+  /** Members that have been reported as lost and haven't reconnected yet. */
+  readonly #lost = new Set<MemberId>();
+  /** The pending `status` requests. */
+  readonly #pendingStatus = new Set<(status: null) => void>();
+  /**
+   * The store's name after the last turn, and the first member that may have revealed a restore
+   * since.
+   */
+  #store: string;
+  #restoreWitness: MemberId | undefined;
+  /** The arrival time of the requests in the current read. Null between reads. */
+  #readAt: Millis | null = null;
+  #requestsInTurn = 0;
+  #isTurnScheduled = false;
+  #isClosed = false;
+
+  /** Starts connecting to the online members. */
+  constructor(options: ActiveCoordinatorOptions<Core>) {
+    this.#options = options;
+    this.#links = new DeliveryConnections(this, options.authenticator);
+    this.core = options.createCore(this);
+    this.#store = this.#log.store;
+    this.#startedAt = options.now();
+    this.#stored = new RateMeter(this.#startedAt, this.#log.lastSeq);
+    this.#delivered = new RateMeter(this.#startedAt, 0);
+  }
+
+  /**
+   * Serves a request or delivery connection until it closes.
+   *
+   * @param first Frames that have already been received.
+   */
+  async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
+    first ??= await connection.receiveFrames();
+    if (first === undefined || this.#isClosed) return;
+    const receive = peekReceive(connection, first);
+    if (receive === null) await this.#clients.serve(connection, first);
+    else await this.#links.accept(connection, receive);
+  }
+
+  /** Returns the local view of the status, without confirming it with the store. */
+  status(): CoordinatorStatus {
+    const { tdMs, authenticator } = this.#options;
+    const { store, lastSeq, kept } = this.#log;
+    const now = this.#options.now();
+    return {
+      store,
+      tdMs,
+      lastSeq,
+      kept,
+      uptimeMs: Math.round(now - this.#startedAt),
+      rates: {
+        storedPerSecond: this.#stored.perSecond(now, lastSeq),
+        deliveredPerSecond: this.#delivered.perSecond(now, this.core.delivered),
+      },
+      members: this.core.members(now),
+      refused: authenticator?.refused,
+      acceptsMove: true,
+      acceptsReceive: true,
+      ...this.#options.describe(),
+    };
+  }
+
+  /** Sends the buffered replies and closes all connections. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer.stop();
+    this.#clients.flush();
+    for (const answer of this.#pendingStatus) answer(null);
+    await Promise.all([this.#clients.close(), this.#links.close()]);
+  }
+
+  get #log() {
+    return this.#options.log(this.core);
+  }
+
+  // --- RequestHandler
+
+  request(connection: number, request: Request): void {
+    this.#requestsInTurn++;
+    if (startsSession(request) && request.position !== undefined) {
+      this.#restoreWitness ??= request.id;
+    }
+    this.core.request(connection, request, this.#readAt ??= this.#options.now());
+  }
+
+  endOfRead(isOnlyClient: boolean): void {
+    this.#readAt = null;
+    if (isOnlyClient || this.#requestsInTurn >= REQUESTS_PER_TURN) this.endTurn();
+    else this.wake();
+  }
+
+  async confirmedStatus(): Promise<CoordinatorStatus | string | null> {
+    if (this.#isClosed) return null;
+    const { confirm, whyUnconfirmed } = this.#options;
+    const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | string | null>();
+    const timer = whyUnconfirmed &&
+      setTimeout(() => resolve(whyUnconfirmed()), CONFIRMATION_TIMEOUT_MS);
+    this.#pendingStatus.add(resolve);
+    this.endTurn(); // Commit first, so that the status reports only durable state.
+    confirm(this.core, () => resolve(this.status()));
+    this.wake();
+    const answer = await promise;
+    clearTimeout(timer);
+    this.#pendingStatus.delete(resolve);
+    return answer;
+  }
+
+  granted(request: Request): void {
+    // A move is reported when the member is connected again.
+    if (request.type === "msend" || request.type === "move") return;
+    this.#options.onEvent({ type: request.type, id: request.id });
+  }
+
+  // --- DeliveryHandler
+
+  expectsConnection(id: MemberId, session: string): boolean {
+    return this.core.expectsConnection(id, session);
+  }
+
+  linkOpened(
+    link: number,
+    id: MemberId,
+    session: string,
+    logged: number,
+    at?: number,
+    diverged?: LogPosition,
+  ): void {
+    this.#lost.delete(id);
+    if (diverged !== undefined || logged > this.#log.lastSeq) this.#restoreWitness ??= id;
+    this.#options.onEvent({ type: "connected", id });
+    this.core.linkOpened(link, id, session, logged, this.#options.now(), at, diverged);
+    this.wake();
+  }
+
+  linkFailed(id: MemberId, session: string, reason: string | null, hasExited: boolean): void {
+    if (reason !== null) this.#reportLost({ type: "lost", id, reason });
+    this.core.linkFailed(id, session, this.#options.now(), hasExited);
+    this.wake();
+  }
+
+  acknowledged(link: number, seq: number): void {
+    this.core.acknowledged(link, seq, this.#options.now());
+    this.wake();
+  }
+
+  linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void {
+    if (this.#isClosed) return;
+    const lost = { type: "lost", id, reason } as const;
+    this.#reportLost(isOutbound ? { ...lost, isOutbound } : lost);
+    this.core.linkClosed(link, this.#options.now());
+    this.wake();
+  }
+
+  // --- CoordinatorOutbox
+
+  reply(connection: number, reply: Reply): void {
+    this.#clients.reply(connection, reply);
+  }
+
+  connect(
+    id: MemberId,
+    address: Address,
+    session: string,
+    after: number,
+    timeline: Timeline,
+  ): void {
+    this.#links.connect(address, { ...timeline, id, session, after });
+  }
+
+  deliver(link: number, messages: readonly Message[]): void {
+    this.#clients.flush(); // Replies go first, because senders are blocked on them.
+    this.#links.deliver(link, messages);
+  }
+
+  closeLink(link: number, why: LinkCloseReason): void {
+    const id = this.#links.closeLink(link, why);
+    if (why === "invalid") this.#restoreWitness ??= id;
+  }
+
+  // --- turns
+
+  /** Schedules the end of the turn for when the event loop has handled all pending input. */
+  wake(): void {
+    if (this.#isTurnScheduled) return;
+    this.#isTurnScheduled = true;
+    setImmediate(this.#onTurn);
+  }
+
+  readonly #onTurn = (): void => {
+    this.#isTurnScheduled = false;
+    this.endTurn();
+  };
+
+  /** Ends the turn immediately. */
+  endTurn(): void {
+    if (this.#isClosed) return;
+    this.#requestsInTurn = 0;
+    const now = this.#options.now();
+    try {
+      if (this.core.deadline <= now) this.core.tick(now);
+      this.core.endTurn(now);
+    } catch (error) {
+      this.#options.onError(error);
+      return;
+    }
+    this.afterTurn();
+  }
+
+  /**
+   * Flushes the protocol's output and schedules its next turn. With a replicated store, call this
+   * after every response from the servers.
+   */
+  afterTurn(): void {
+    if (this.#isClosed) return;
+    this.#clients.flush();
+    this.#options.onTurn?.();
+    const { deadline } = this.core;
+    if (deadline === Infinity) return; // The turn is still waiting for the servers.
+    const { store, history } = this.#log;
+    const loss = store === this.#store ? undefined : history.restores.at(-1);
+    if (loss) this.#options.onEvent({ type: "restored", id: this.#restoreWitness ?? null, loss });
+    this.#store = store;
+    this.#restoreWitness = undefined;
+    const now = this.#options.now();
+    if (deadline <= now) this.wake();
+    else this.#timer.set(Math.max(deadline, now + 1), now);
+    this.#stored.sample(now, this.#log.lastSeq);
+    this.#delivered.sample(now, this.core.delivered);
+  }
+
+  /** Reports a lost member once, however many attempts fail. */
+  #reportLost(event: CoordinatorEvent & { readonly type: "lost" }): void {
+    if (this.#lost.has(event.id)) return;
+    this.#lost.add(event.id);
+    this.#options.onEvent(event);
+  }
+}

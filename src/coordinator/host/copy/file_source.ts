@@ -1,0 +1,180 @@
+/**
+ * Reads a store's file from another process, while its coordinator may be running.
+ *
+ * A read transaction blocks the coordinator's checkpoints, so its write-ahead log would grow for
+ * the whole copy. Each chunk is therefore read in a separate transaction.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import { LOAD_BYTES } from "../../../persistent/protocol/loaded_messages.ts";
+import type { Message } from "../../../persistent/protocol/messages.ts";
+import type { Loss } from "../../../persistent/protocol/store_history.ts";
+import { hasChecksum, verifyChecksum } from "../sqlite/sqlite_backup.ts";
+import { IN_USE, storeError, transientError } from "../sqlite/sqlite_errors.ts";
+import { lockWal } from "../sqlite/sqlite_open.ts";
+import { SqliteReader } from "../sqlite/sqlite_reader.ts";
+import { lossSince, readMarker } from "../sqlite/store_marker.ts";
+import {
+  CHUNK_ITEMS,
+  MAX_SNAPSHOT_ATTEMPTS,
+  prunedTooFastError,
+  runSteps,
+  type StoreSink,
+  type StoreState,
+} from "./store_copy.ts";
+
+/** A store's state at one point in time, and the number of its latest answer. */
+interface Snapshot {
+  readonly state: StoreState;
+  readonly lastAnswer: number;
+}
+
+/** A store's file, of any format, as the source of a copy. */
+export class FileSource implements Disposable {
+  /** Set if the file is a backup, or another copy that is known to be older than its original. */
+  readonly loss: Loss | null;
+  readonly #path: string;
+  readonly #reader: SqliteReader;
+  readonly #resources: DisposableStack;
+  /** If false, the file isn't in use and is read in one transaction. */
+  readonly #seesChanges: boolean;
+  readonly #modified: string;
+  #isVerified: boolean;
+
+  /**
+   * Opens the store at `path`.
+   *
+   * @param mayRun Whether its coordinator may be running. If not, none can start until this source
+   * is closed.
+   * @throws {Error} with a one-line message that names the file.
+   */
+  static open(path: string, mayRun: boolean): FileSource {
+    try {
+      return new FileSource(path, mayRun);
+    } catch (error) {
+      const described = storeError(error, path);
+      if (!mayRun || !described.message.endsWith(IN_USE)) throw described;
+      throw transientError(
+        path,
+        `${IN_USE}, and lets nobody read it; a coordinator of an earlier version must be stopped first`,
+      );
+    }
+  }
+
+  private constructor(path: string, mayRun: boolean) {
+    using resources = new DisposableStack();
+    const reader = this.#reader = resources.use(SqliteReader.open(path));
+    if (!mayRun) resources.use(lockWal(path));
+    const { lastSeq, isBackup } = reader;
+    const marker = readMarker(path);
+    const asBackup = isBackup ? { after: lastSeq, upTo: lastSeq } : null;
+    this.loss = (marker && lossSince(marker, reader)) ?? asBackup;
+    this.#path = path;
+    this.#seesChanges = reader.seesChanges;
+    this.#modified = fileVersion(path);
+    this.#isVerified = !hasChecksum(reader.db);
+    this.#endTransaction();
+    this.#resources = resources.move();
+  }
+
+  /** Implements `StoreSource`: copies all messages, then all answers. */
+  async copyTo(sink: StoreSink, signal?: AbortSignal): Promise<StoreState> {
+    if (!this.#isVerified) {
+      await runSteps(verifyChecksum(this.#reader.db, this.#path), signal).catch((error) => {
+        throw storeError(error, this.#path);
+      });
+      this.#isVerified = true;
+    }
+    const { store } = this.#reader;
+    const snapshot = await this.#copyMessages(sink);
+    await this.#copyAnswers(sink, snapshot);
+    if (this.#reader.store !== store) throw this.#replacedError();
+    // A reader without write permission takes no locks.
+    if (!this.#seesChanges && fileVersion(this.#path) !== this.#modified) {
+      throw this.#replacedError();
+    }
+    return snapshot.state;
+  }
+
+  [Symbol.dispose](): void {
+    this.#resources.dispose();
+  }
+
+  async #copyMessages(sink: StoreSink): Promise<Snapshot> {
+    let snapshot = this.#takeSnapshot();
+    for (
+      let after = snapshot.state.prunedUpTo, attempts = 1;
+      after < snapshot.state.lastSeq;
+    ) {
+      const messages = takeChunk(this.#reader.messages(after), snapshot.state.lastSeq);
+      if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
+        if (++attempts > MAX_SNAPSHOT_ATTEMPTS) throw prunedTooFastError();
+        snapshot = this.#takeSnapshot();
+        after = snapshot.state.prunedUpTo;
+        continue;
+      }
+      if (messages.length === 0) break; // The remaining messages were lost.
+      after = messages.at(-1)!.seq;
+      await this.#betweenChunks();
+      await sink.addMessages(messages);
+    }
+    return snapshot;
+  }
+
+  /** Skips answers that the coordinator has pruned since the snapshot. */
+  async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Snapshot): Promise<void> {
+    for (let after = 0;;) {
+      const answers = this.#reader.answers(after).take(CHUNK_ITEMS).toArray()
+        // A coordinator that starts without any answers counts them from 1 again.
+        .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
+      await this.#betweenChunks();
+      if (answers.length === 0) return;
+      const { n, at } = answers.at(-1)!;
+      after = n;
+      await sink.addAnswers(answers, at);
+    }
+  }
+
+  #takeSnapshot(): Snapshot {
+    const { store, history, lastSeq, lastAt, lastAnswer } = this.#reader;
+    const prunedUpTo = this.#prunedUpTo();
+    const members = this.#reader.members();
+    return { state: { store, history, lastSeq, lastAt, prunedUpTo, members }, lastAnswer };
+  }
+
+  #prunedUpTo(): number {
+    const [first] = this.#reader.messages();
+    return first === undefined ? this.#reader.lastSeq : first.seq - 1;
+  }
+
+  async #betweenChunks(): Promise<void> {
+    this.#endTransaction();
+    await setImmediate(); // Let signal handlers run.
+  }
+
+  #endTransaction(): void {
+    if (this.#seesChanges) this.#reader.renew();
+  }
+
+  #replacedError(): Error {
+    return transientError(this.#path, "the store was changed or replaced meanwhile; try again");
+  }
+}
+
+/** Returns one chunk of consecutive messages up to `lastSeq`. */
+function takeChunk(messages: Iterable<Message>, lastSeq: number): Message[] {
+  const chunk: Message[] = [];
+  let bytes = 0;
+  for (const message of messages) {
+    const isNext = chunk.length === 0 || message.seq === chunk.at(-1)!.seq + 1;
+    if (!isNext || message.seq > lastSeq) break;
+    bytes += message.payload.length;
+    if (chunk.push(message) >= CHUNK_ITEMS || bytes >= LOAD_BYTES) break;
+  }
+  return chunk;
+}
+
+function fileVersion(path: string): string {
+  const { size, mtime } = Deno.statSync(path);
+  return `${size} ${mtime?.getTime()}`;
+}

@@ -1,0 +1,273 @@
+/**
+ * Writes a copy of a store to a file, either as a backup or as a store for a coordinator.
+ *
+ * The copy is written to a temporary file next to the destination, and renamed once it is complete
+ * and on disk. Until then its header has no format number, so nothing opens it. It needs no
+ * journal. It is synced in small steps, since one large sync would delay those of a coordinator on
+ * the same disk.
+ */
+
+import { realpathSync, rmSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import type { Millis } from "../../../base/process.ts";
+import type { Answer } from "../../../persistent/protocol/message_log.ts";
+import type { Message } from "../../../persistent/protocol/messages.ts";
+import { isAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
+import { addChecksum } from "../sqlite/sqlite_backup.ts";
+import { fileError, storeError, transientError } from "../sqlite/sqlite_errors.ts";
+import {
+  insertAnswers,
+  insertMessages,
+  prepareStatements,
+  type Statements,
+  writeMember,
+  writeMetadata,
+} from "../sqlite/sqlite_queries.ts";
+import { createIfEmpty, NO_FORMAT } from "../sqlite/sqlite_schema.ts";
+import {
+  type CopyOptions,
+  type CopyResult,
+  copyStore,
+  runSteps,
+  type StoreSink,
+  type StoreSource,
+  type StoreState,
+} from "./store_copy.ts";
+
+/** The bytes written between two syncs, and the overhead counted for each message or answer. */
+const STEP_BYTES = 1024 * 1024;
+const ITEM_BYTES = 64;
+
+/** Messages and answers are buffered until there are this many of either. */
+const ROW_ITEMS = 1024;
+
+export interface FileTargetOptions extends CopyOptions {
+  /**
+   * Marks the file as a backup, adds a checksum, and makes it readable only by its owner.
+   *
+   * @default {false}
+   */
+  readonly isBackup?: boolean;
+  /** Called when the copy is complete, right before it replaces the destination. */
+  readonly beforeChange?: () => void;
+  /** Called with a function that removes the temporary file synchronously, for a forced exit. */
+  readonly onTempFile?: (discard: () => void) => void;
+}
+
+/**
+ * Creates or replaces the file at `path`. Unless it is a backup, it inherits the owner and
+ * permissions of the file that it replaces.
+ *
+ * @throws {Error} from `copyStore`, or with a one-line message that names the file. The destination
+ * is then unchanged.
+ */
+export async function writeStoreFile(
+  path: string,
+  source: StoreSource,
+  options: FileTargetOptions,
+): Promise<CopyResult> {
+  const { isBackup = false, signal } = options;
+  using tempFile = new TempStoreFile(path, isBackup);
+  options.onTempFile?.(() => tempFile[Symbol.dispose]());
+  const copy = await copyStore(source, tempFile, options);
+  await tempFile.finish(copy.state, signal);
+  signal.throwIfAborted();
+  options.beforeChange?.();
+  await tempFile.rename();
+  return copy;
+}
+
+/** The temporary file of a copy. Disposing of it removes it, unless it has been renamed. */
+class TempStoreFile implements StoreSink, Disposable {
+  readonly #path: string;
+  /** The destination with symbolic links resolved, so that a link keeps pointing to it. */
+  readonly #realPath: string;
+  readonly #tempPath: string;
+  readonly #isBackup: boolean;
+  readonly #file: Deno.FsFile;
+  readonly #db: DatabaseSync;
+  readonly #statements: Statements;
+  readonly #resources: DisposableStack;
+  /** Buffered and not yet written. */
+  readonly #messages: Message[] = [];
+  readonly #answers: Answer[] = [];
+  #answeredAt: Millis = 0;
+  /** Bytes not yet synced. */
+  #bytes = 0;
+  #lastSeq = 0;
+  #lastAnswer = 0;
+
+  constructor(path: string, isBackup: boolean) {
+    using resources = new DisposableStack();
+    this.#path = path;
+    this.#isBackup = isBackup;
+    try {
+      const replaced = statSync(path, { throwIfNoEntry: false });
+      const realPath = this.#realPath = replaced === undefined ? path : realpathSync(path);
+      this.#tempPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
+      // SQLite gives a new store these permissions too.
+      this.#file = resources.use(this.#create(isBackup || replaced !== undefined ? 0o600 : 0o644));
+      resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
+      if (replaced !== undefined && !isBackup) this.#inherit(replaced);
+    } catch (error) {
+      throw fileError(error, path);
+    }
+    try {
+      const options = { readOnly: false, defensive: false }; // Defensive mode doesn't allow turning off the journal.
+      const db = this.#db = resources.use(new DatabaseSync(this.#tempPath, options));
+      db.exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF");
+      db.exec("PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
+      createIfEmpty(db);
+      db.exec(`PRAGMA user_version = ${NO_FORMAT}; COMMIT`);
+      this.#statements = prepareStatements(db);
+    } catch (error) {
+      throw storeError(error, path);
+    }
+    this.#resources = resources.move();
+  }
+
+  async addMessages(messages: readonly Message[]): Promise<void> {
+    for (const message of messages) {
+      this.#messages.push(message);
+      this.#bytes += ITEM_BYTES + message.payload.length;
+    }
+    this.#lastSeq = messages.at(-1)!.seq;
+    await this.#flushIfDue();
+  }
+
+  async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
+    for (const answer of answers) this.#answers.push(answer);
+    this.#answeredAt = at;
+    this.#bytes += ITEM_BYTES * answers.length;
+    await this.#flushIfDue();
+  }
+
+  /** Completes the store and syncs it. */
+  async finish(state: StoreState, signal: AbortSignal): Promise<void> {
+    const { store, history, members, prunedUpTo } = state;
+    this.#writeRows();
+    this.#write(() => {
+      this.#statements.deleteMessages.run(prunedUpTo);
+      this.#db.exec("PRAGMA incremental_vacuum");
+      for (const record of members) writeMember(this.#statements, record.id, record);
+    });
+    await this.#sync();
+    // Record the last sequence number only if messages were lost, because earlier versions can't
+    // open a store that has it.
+    const isComplete = history.deletions.length === 0 &&
+      (state.lastSeq === 0 || (this.#lastSeq === state.lastSeq && prunedUpTo < state.lastSeq));
+    const { lastSeq, lastAt } = isComplete ? { lastSeq: 0, lastAt: 0 } : state;
+    const isBackup = this.#isBackup;
+    this.#write(() =>
+      writeMetadata(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup })
+    );
+    if (isBackup) {
+      await runSteps(addChecksum(this.#db), signal).catch((error) => {
+        throw storeError(error, this.#path);
+      });
+    }
+    await this.#sync();
+  }
+
+  /** Durably renames the file to the destination. */
+  async rename(): Promise<void> {
+    if (!this.#isAtTempPath) throw transientError(this.#path, `${this.#tempPath} was removed`);
+    this.#db.close();
+    await replaceStoreFile(this.#realPath, this.#tempPath);
+  }
+
+  [Symbol.dispose](): void {
+    this.#resources.dispose();
+  }
+
+  get #isAtTempPath(): boolean {
+    return isAtPath(this.#file.statSync(), this.#tempPath);
+  }
+
+  /**
+   * The temporary name is fixed, so that crashes leave at most one file behind. A lock shows that
+   * it is in use.
+   */
+  #create(mode: number): Deno.FsFile {
+    if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) {
+      using other = Deno.openSync(this.#tempPath);
+      if (!other.tryLockSync(true)) {
+        throw transientError(this.#path, "another command is writing it");
+      }
+    }
+    rmSync(this.#tempPath, { force: true });
+    const file = Deno.openSync(this.#tempPath, { write: true, createNew: true, mode });
+    // On Windows a lock would block SQLite, and an open file can't be removed anyway.
+    if (Deno.build.os !== "windows") file.lockSync(true);
+    return file;
+  }
+
+  /**
+   * Copies the owner and mode, since a restore is often run by root for a coordinator that isn't
+   * root.
+   */
+  #inherit({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
+    if (Deno.build.os === "windows") return;
+    try {
+      Deno.chownSync(this.#tempPath, uid, gid);
+    } catch (error) {
+      // With a different owner, the same permissions would give other users access.
+      if (error instanceof Deno.errors.PermissionDenied) return;
+      throw error;
+    }
+    Deno.chmodSync(this.#tempPath, mode & 0o666 | 0o600);
+  }
+
+  async #flushIfDue(): Promise<void> {
+    const isStep = this.#bytes >= STEP_BYTES;
+    if (isStep || Math.max(this.#messages.length, this.#answers.length) >= ROW_ITEMS) {
+      this.#writeRows();
+    }
+    if (isStep) await this.#sync();
+  }
+
+  #writeRows(): void {
+    const messages = this.#messages.splice(0);
+    const answers = this.#answers.splice(0);
+    this.#lastAnswer += answers.length;
+    this.#write(() => {
+      insertMessages(this.#statements, messages);
+      insertAnswers(this.#statements, answers, this.#lastAnswer, this.#answeredAt);
+    });
+  }
+
+  /** Writes in the transaction that the next sync commits. */
+  #write(write: () => void): void {
+    try {
+      if (!this.#db.isTransaction) this.#db.exec("BEGIN");
+      write();
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+
+  async #sync(): Promise<void> {
+    this.#bytes = 0;
+    this.#write(() => this.#db.exec("COMMIT"));
+    await this.#file.sync().catch((error) => {
+      throw fileError(error, this.#path);
+    });
+  }
+}
+
+/**
+ * Durably renames a closed store over another one. The old store's marker file stays, because it
+ * shows what was lost.
+ *
+ * @param path Without symbolic links.
+ */
+async function replaceStoreFile(path: string, tempFile: string): Promise<void> {
+  try {
+    for (const suffix of ["-wal", "-shm"]) rmSync(path + suffix, { force: true });
+    await Deno.rename(tempFile, path);
+    await syncParentFolder(path);
+  } catch (error) {
+    throw fileError(error, path);
+  }
+}

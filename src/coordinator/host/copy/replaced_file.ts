@@ -1,0 +1,101 @@
+/**
+ * Inspects the destination of a copy, which may be a store (possibly damaged or incomplete), a
+ * backup, another file, or nothing.
+ */
+
+import { fileReason } from "../../../os/files.ts";
+import { isTransient } from "../../../os/transient_error.ts";
+import { hasChecksum } from "../sqlite/sqlite_backup.ts";
+import { IN_USE, requireWritable, StoreError, transientError } from "../sqlite/sqlite_errors.ts";
+import { fileIdentity, isOpenHere, lockWal } from "../sqlite/sqlite_open.ts";
+import { SqliteReader } from "../sqlite/sqlite_reader.ts";
+import { isStore } from "../sqlite/sqlite_schema.ts";
+import { lossSince, readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
+import { lostUpTo, type StoreHead } from "./store_copy.ts";
+
+/** The file that a copy will replace. No coordinator can start with it until it is released. */
+export class ReplacedFile implements Disposable {
+  /** False if the file is missing or empty. */
+  readonly hasContents: boolean;
+  /** Whether it is a backup that no coordinator has used. */
+  readonly isBackup: boolean = false;
+  readonly #path: string;
+  readonly #file: string | null;
+  /** Why the file isn't a store, not even a damaged one. Null if it is one. */
+  readonly #foreign: Error | null = null;
+  readonly #head: StoreHead | null = null;
+  readonly #marker: StoreMarker | null;
+  readonly #resources: DisposableStack;
+
+  /**
+   * @throws {Error} with a one-line message that names the file, if it isn't a regular file, is
+   * read-only, or is in use.
+   */
+  constructor(path: string) {
+    using resources = new DisposableStack();
+    this.#path = path;
+    this.#file = fileIdentity(path);
+    this.#marker = readMarker(path);
+    this.hasContents = sizeOf(path) > 0;
+    // A rename would bypass write protection, and could replace another user's store.
+    if (!isOpenHere(path)) requireWritable(path);
+    try {
+      isStore(path);
+    } catch (error) {
+      if (isTransient(error)) throw error;
+      // A file with a marker is a store, even if its header is damaged.
+      if (this.#marker === null) this.#foreign = error as Error;
+    }
+    try {
+      const reader = resources.use(SqliteReader.open(path, { acceptsIncomplete: true }));
+      this.isBackup = hasChecksum(reader.db);
+      const { store, history, lastSeq } = reader;
+      this.#head = { store, history, lastSeq };
+    } catch (error) {
+      // Any other error means that the store is missing or damaged.
+      if ((error as Error).message.endsWith(IN_USE)) throw error;
+    }
+    resources.use(lockWal(path));
+    this.#resources = resources.move();
+  }
+
+  /** @throws {Error} if the file belongs to another program. */
+  requireStore(): void {
+    if (this.#foreign !== null) throw this.#foreign;
+  }
+
+  /** Returns the highest sequence number that is known to be lost if `state` replaces the file. */
+  lostUpTo(state: StoreHead): number {
+    const loss = this.#marker && lossSince(this.#marker, { ...state, changedAt: Infinity });
+    return Math.max(lostUpTo(state, this.#head), loss?.upTo ?? 0);
+  }
+
+  /**
+   * Closes the file, right before it is replaced.
+   *
+   * @throws {Error} if another file has taken its path, such as the store of a new coordinator.
+   */
+  release(): void {
+    this.#resources.dispose();
+    if (fileIdentity(this.#path) !== this.#file) {
+      throw transientError(this.#path, "another process has written it meanwhile");
+    }
+    lockWal(this.#path)[Symbol.dispose](); // An empty or damaged file had nothing to lock.
+  }
+
+  [Symbol.dispose](): void {
+    this.#resources.dispose();
+  }
+}
+
+function sizeOf(path: string): number {
+  let info: Deno.FileInfo;
+  try {
+    info = Deno.statSync(path);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return 0;
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+  }
+  if (!info.isFile) throw new StoreError(`${path}: not a file`);
+  return info.size;
+}

@@ -1,0 +1,221 @@
+/**
+ * Copies a store, which is the mechanism behind backup, restore and migration. A source of either
+ * kind streams its messages and answers into a target of either kind, in constant memory.
+ *
+ * A source may be in use, and the copy never blocks its coordinator. Stored messages are immutable
+ * and are only pruned from the front. So a source takes a snapshot of the state and copies the
+ * messages up to it. If some are pruned before it reaches them, it takes a later snapshot, in which
+ * they are no longer needed. That is why the state comes last, and may declare messages as pruned
+ * that the target already has.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import { TransientError } from "../../../os/transient_error.ts";
+import type { Millis } from "../../../base/process.ts";
+import { ANSWERS_KEPT } from "../../../persistent/protocol/answer_index.ts";
+import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { Message } from "../../../persistent/protocol/messages.ts";
+import {
+  type Deletion,
+  type HistoryLog,
+  MAX_DELETIONS,
+  recordRestore,
+  relate,
+  type StoreHistory,
+} from "../../../persistent/protocol/store_history.ts";
+
+/** A store's identity and latest sequence number. */
+export interface StoreHead {
+  readonly store: string;
+  readonly history: StoreHistory;
+  /** 0 before the first message. */
+  readonly lastSeq: number;
+}
+
+/** A snapshot of a store, without its messages and answers. */
+export interface StoreState extends StoreHead {
+  /** The latest message's time, or 0 before the first. */
+  readonly lastAt: Millis;
+  /** Messages up to this sequence number are no longer needed. */
+  readonly prunedUpTo: number;
+  readonly members: readonly MemberRecord[];
+}
+
+/**
+ * Receives a store's messages and answers, each oldest first, at most a few megabytes at a time.
+ */
+export interface StoreSink {
+  /** Receives one or more consecutive messages. */
+  addMessages(messages: readonly Message[]): Promise<void>;
+  /** Receives one or more answers, none of them later than `at`. */
+  addAnswers(answers: readonly Answer[], at: Millis): Promise<void>;
+}
+
+/**
+ * Reads a whole store into a sink, and returns its state. It can be called repeatedly.
+ *
+ * @throws {Error} with a one-line message if the store can't be read, or any error from the sink.
+ */
+export type StoreSource = (sink: StoreSink) => Promise<StoreState>;
+
+export interface CopyOptions {
+  /** Cancels the copy. */
+  readonly signal: AbortSignal;
+  /** Called with the number of messages so far. */
+  readonly onProgress: (step: "checked" | "copied", messages: number) => void;
+}
+
+/** A finished copy. */
+export interface CopyResult {
+  readonly state: StoreState;
+  /** The number of copied messages that may still be needed. */
+  readonly messages: number;
+  readonly answers: number;
+}
+
+/**
+ * The approximate number of messages or answers per read. Larger chunks outlive the garbage
+ * collector's young generation, and then use much more memory.
+ */
+export const CHUNK_ITEMS = 1024;
+
+/** The maximum number of snapshots that a source tries. */
+export const MAX_SNAPSHOT_ATTEMPTS = 32;
+
+/** Returns the error for a source that has used up its snapshots. */
+export function prunedTooFastError(): Error {
+  return new TransientError(
+    "the store is pruned faster than it can be read: try again with less load, or nearer to it",
+  );
+}
+
+/** Runs a generator's steps, and yields to the event loop between them. */
+export async function runSteps(steps: Iterable<void>, signal?: AbortSignal): Promise<void> {
+  for (const _ of steps) {
+    await setImmediate();
+    signal?.throwIfAborted();
+  }
+}
+
+/** A copy failed because of its source. */
+export class SourceError extends Error {
+  constructor(override readonly cause: Error) {
+    super(cause.message);
+  }
+}
+
+/** The source is inconsistent. */
+export class DamagedSource extends Error {
+  constructor(what: string) {
+    super(`the store is damaged: ${what}`);
+  }
+}
+
+/**
+ * Copies a source into a sink, or only checks the source if `sink` is null.
+ *
+ * @throws {SourceError} or the signal's reason, or any error from the sink.
+ */
+export async function copyStore(
+  source: StoreSource,
+  sink: StoreSink | null,
+  options: CopyOptions,
+): Promise<CopyResult> {
+  const verifier = new VerifyingSink(sink, options);
+  try {
+    return verifier.end(await source(verifier));
+  } catch (error) {
+    options.signal.throwIfAborted();
+    throw verifier.isInSink ? error : new SourceError(error as Error);
+  }
+}
+
+/** Wraps a sink, and checks that no needed message is missing. */
+class VerifyingSink implements StoreSink {
+  /** True during a call to the sink, and after one has failed. */
+  isInSink = false;
+  readonly #sink: StoreSink | null;
+  readonly #options: CopyOptions;
+  readonly #gaps: Deletion[] = [];
+  #lastSeq = 0;
+  #messages = 0;
+  #answers = 0;
+
+  constructor(sink: StoreSink | null, options: CopyOptions) {
+    this.#sink = sink;
+    this.#options = options;
+  }
+
+  async addMessages(messages: readonly Message[]): Promise<void> {
+    const first = messages[0]!.seq;
+    if (first <= this.#lastSeq) throw new DamagedSource(`it has message ${first} twice`);
+    if (first > this.#lastSeq + 1) this.#gaps.push({ first: this.#lastSeq + 1, last: first - 1 });
+    this.#lastSeq = messages.at(-1)!.seq;
+    await this.#forward((sink) => sink.addMessages(messages));
+    this.#messages += messages.length;
+    this.#options.onProgress(this.#sink === null ? "checked" : "copied", this.#messages);
+  }
+
+  async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
+    await this.#forward((sink) => sink.addAnswers(answers, at));
+    this.#answers += answers.length;
+  }
+
+  end(state: StoreState): CopyResult {
+    this.#options.signal.throwIfAborted();
+    const { lastSeq, prunedUpTo, history } = state;
+    if (this.#lastSeq > lastSeq) throw new DamagedSource(`it has messages after its last one`);
+    let messages = lastSeq - prunedUpTo;
+    for (const gap of [...this.#gaps, { first: this.#lastSeq + 1, last: lastSeq }]) {
+      const first = Math.max(gap.first, prunedUpTo + 1);
+      const last = gap.last;
+      if (first > last) continue;
+      if (!isRecorded({ first, last }, history)) {
+        throw new DamagedSource(`messages ${first} to ${last} are missing`);
+      }
+      messages -= last - first + 1;
+    }
+    return { state, messages, answers: Math.min(this.#answers, ANSWERS_KEPT) };
+  }
+
+  async #forward(add: (sink: StoreSink) => Promise<void>): Promise<void> {
+    this.#options.signal.throwIfAborted();
+    if (this.#sink === null) return;
+    this.isInSink = true;
+    await add(this.#sink);
+    this.isInSink = false;
+  }
+}
+
+/** A full list of deletions may have dropped any gap. */
+function isRecorded(gap: Deletion, { deletions }: StoreHistory): boolean {
+  return deletions.length >= MAX_DELETIONS ||
+    deletions.some(({ first, last }) => first <= gap.first && gap.last <= last);
+}
+
+/**
+ * Returns the highest sequence number that is known to be lost if a copy replaces a store. That is
+ * the copy's own if the replaced store is unknown or belongs to another group.
+ */
+export function lostUpTo(copy: StoreHead, replaced: StoreHead | null): number {
+  if (replaced === null) return copy.lastSeq;
+  const { store, lastSeq: logged, history: { epochs } } = copy;
+  const relation = relate({ store, logged, epochs, isMember: true }, replaced);
+  return relation.type === "unrelated" ? copy.lastSeq : Math.max(copy.lastSeq, replaced.lastSeq);
+}
+
+/**
+ * Returns the state with a new name, and with a restore in its history that lost the messages up to
+ * `upTo`.
+ */
+export function withRestore(state: StoreState, upTo: number): StoreState {
+  let result = state;
+  const log: HistoryLog = {
+    store: state.store,
+    history: state.history,
+    saveHistory: (store, history) => void (result = { ...state, store, history }),
+  };
+  const at = Math.max(Date.now(), state.lastAt); // The group clock never goes back.
+  recordRestore(log, crypto.randomUUID(), { after: state.lastSeq, upTo }, at);
+  return result;
+}

@@ -1,0 +1,251 @@
+/**
+ * Reads a replicated store from another process, while its coordinators may be running. It creates
+ * no consumer, and changes nothing in the stream or the bucket.
+ *
+ * The members and answers of a snapshot are in the entries after the checkpoint, which the leader
+ * keeps purging. So most messages are copied first, and the snapshot is taken afterwards.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type {
+  Checkpoint,
+  Entry,
+  Leader,
+  StreamPosition,
+} from "../../../persistent/protocol/replication/entries.ts";
+import { EntryStream } from "../../../persistent/protocol/replication/entry_stream.ts";
+import { REPLICATION_LIMITS } from "../../../persistent/protocol/replication/limits.ts";
+import {
+  type Salvage,
+  StoreReader,
+} from "../../../persistent/protocol/replication/store_reader.ts";
+import {
+  attempt,
+  call,
+  type CheckpointKey,
+  StreamFailure,
+  type Task,
+} from "../../../persistent/protocol/replication/tasks.ts";
+import { EMPTY_HISTORY } from "../../../persistent/protocol/store_history.ts";
+import type { JetStream } from "../replication/jet_stream.ts";
+import {
+  CHUNK_ITEMS,
+  DamagedSource,
+  MAX_SNAPSHOT_ATTEMPTS,
+  prunedTooFastError,
+  type StoreHead,
+  type StoreSink,
+  type StoreState,
+} from "./store_copy.ts";
+
+/** Reading a store sequentially needs almost no answers and few cached positions. */
+const READER_OPTIONS = {
+  limits: { ...REPLICATION_LIMITS, answersKept: 16, marksKept: 256 },
+  seed: 0,
+};
+
+const KEYS: readonly CheckpointKey[] = ["checkpoint", "latest"];
+
+/** A replicated store, as read by a process that isn't one of its coordinators. */
+export class ReplicatedStore {
+  readonly stream: EntryStream = new EntryStream({
+    limits: READER_OPTIONS.limits,
+    now: (): Millis => performance.now(),
+    reportFailure: () => {}, // If the failure persists, the task throws it.
+  }, CHUNK_ITEMS);
+  readonly #jetStream: JetStream;
+  readonly #signal: AbortSignal | undefined;
+  /** The last reader, from which the next read continues. */
+  #reader: StoreReader | null = null;
+
+  constructor(jetStream: JetStream, signal?: AbortSignal) {
+    this.#jetStream = jetStream;
+    this.#signal = signal;
+  }
+
+  /** Whether the store has any data to lose. An incomplete copy doesn't count. */
+  async isUsed(): Promise<boolean> {
+    const { hasEntries, checkpoints } = await this.#inspect();
+    return checkpoints.every(({ store }) => store !== "") && (hasEntries || checkpoints.length > 0);
+  }
+
+  /** Returns the live leader or null, even if the store is damaged. */
+  async leader(): Promise<Leader | null> {
+    // The bucket usually names the leader, which saves reading the stream.
+    return await this.#findLiveLeader((await this.#inspect()).checkpoints) ??
+      await this.#findLiveLeader(await this.#knownStates());
+  }
+
+  async #findLiveLeader(states: readonly Checkpoint[]): Promise<Leader | null> {
+    for (const { leader } of states) {
+      if (leader !== null && await this.run(attempt("ping", leader)) !== null) return leader;
+    }
+    return null;
+  }
+
+  /**
+   * Returns the store's most advanced known state, even if it is damaged. Null if nothing is known.
+   */
+  async head(): Promise<StoreHead | null> {
+    const state = await this.furthestState();
+    return state && toStoreState(state);
+  }
+
+  /**
+   * Like `head`, as a checkpoint. During an incomplete copy, it is that of the store being
+   * replaced.
+   */
+  async furthestState(): Promise<Checkpoint | null> {
+    const states = (await this.#knownStates()).filter(({ store }) => store !== "");
+    return states.sort((one, other) => other.lastSeq - one.lastSeq)[0] ?? null;
+  }
+
+  /**
+   * Implements `StoreSource`.
+   *
+   * @param onDamage Called for damage that has lost no message and no member.
+   */
+  async copyTo(sink: StoreSink, onDamage?: (problem: string) => void): Promise<StoreState> {
+    const { last } = await this.run(this.stream.bounds());
+    const end = last === 0 ? null : await this.run(this.stream.get(last));
+    let progress: Progress = { after: 0, lastMissing: 0 };
+    if (end !== null) progress = await this.#copyMessages(sink, progress, end);
+    const answers = new AnswerQueue(sink);
+    for (let attempts = 0; attempts < MAX_SNAPSHOT_ATTEMPTS; attempts++) {
+      const { first } = await this.run(this.stream.bounds());
+      const { state, loss, problems } = await this.#salvage(answers);
+      const isIntact = loss === null && state.store !== "";
+      if (isIntact) progress = await this.#copyMessages(sink, progress, state);
+      const mayBePruned = problems.length > 0 || isUnexplained(progress.lastMissing, state);
+      if (mayBePruned && (await this.run(this.stream.bounds())).first > first) continue;
+      if (!isIntact) throw new DamagedSource(problems.join("; ") || "its name is lost");
+      await this.#requireEntry(end);
+      for (const problem of problems) onDamage?.(problem);
+      return toStoreState(state);
+    }
+    throw prunedTooFastError();
+  }
+
+  /**
+   * Runs a task against the servers.
+   *
+   * @param between Awaited before each batch of calls.
+   */
+  async run<T>(task: Task<T>, between?: () => Promise<void>): Promise<T> {
+    let step = task.next([]);
+    while (!step.done) {
+      await between?.();
+      this.#signal?.throwIfAborted();
+      step = task.next(await Promise.all(step.value.map((one) => this.#jetStream.perform(one))));
+    }
+    return step.value;
+  }
+
+  async #inspect(): Promise<{ hasEntries: boolean; checkpoints: Checkpoint[] }> {
+    const { stream, bucket } = await this.#jetStream.admin.inspect();
+    const checkpoints: Checkpoint[] = [];
+    for (const key of bucket === null ? [] : KEYS) {
+      const stored = await this.run(call("getCheckpoint", { key }));
+      if (stored !== null) checkpoints.push(stored.checkpoint);
+    }
+    return { hasEntries: (stream?.state.last_seq ?? 0) > 0, checkpoints };
+  }
+
+  /** Returns the state at the end of the stream, and the checkpoints in the bucket. */
+  async #knownStates(): Promise<Checkpoint[]> {
+    const { hasEntries, checkpoints } = await this.#inspect();
+    if (!hasEntries || checkpoints.some(({ store }) => store === "")) return checkpoints;
+    if (this.#reader === null || !await this.run(this.#reader.readToEnd())) {
+      this.#reader = await this.run(StoreReader.open(this.stream, READER_OPTIONS));
+    }
+    return [this.#reader.ledger.state, ...checkpoints];
+  }
+
+  /** Reads the state at the stream's end, and copies its answers. */
+  async #salvage(answers: AnswerQueue): Promise<Salvage> {
+    const options = { ...READER_OPTIONS, onEntry: (entry: Entry) => answers.add(entry) };
+    const pinged = await this.#lastAcknowledged();
+    for (const since = performance.now();;) {
+      const reader = await this.run(StoreReader.open(this.stream, options), () => answers.flush());
+      await answers.flush();
+      const salvage = reader.salvage();
+      if (salvage.state.index >= pinged) return salvage;
+      if (performance.now() - since > REPLICATION_LIMITS.silenceMs) {
+        throw new Error(
+          "the servers don't have all entries that its coordinator has acknowledged: try again",
+        );
+      }
+      await this.run(call("pause", { ms: REPLICATION_LIMITS.retryMs }));
+    }
+  }
+
+  /**
+   * Returns the index of the leader's latest entry, or 0 if no leader answers. It is needed because
+   * a lagging server reports a shorter stream.
+   */
+  async #lastAcknowledged(): Promise<number> {
+    const leader = (await this.#inspect()).checkpoints.at(-1)?.leader ?? null;
+    const pong = leader && await this.run(attempt("ping", leader));
+    return pong === null || pong instanceof StreamFailure || pong.term === null ? 0 : pong.index;
+  }
+
+  /** @throws {Error} if the stream has been replaced since this entry was read. */
+  async #requireEntry(entry: Entry | null): Promise<void> {
+    const now = entry && await this.run(this.stream.get(entry.index));
+    if (now === null || (now.term === entry!.term && now.time === entry!.time)) return;
+    throw new Error("the store was replaced meanwhile: try again");
+  }
+
+  /** Copies the messages after `from` that are needed as of `end` and are still in the stream. */
+  async #copyMessages(sink: StoreSink, from: Progress, end: StreamPosition): Promise<Progress> {
+    let { lastMissing } = from;
+    let after = Math.max(from.after, end.prunedUpTo);
+    while (after < end.lastSeq) {
+      const { messages, missing } = await this.run(this.stream.messagesAfter(after, end));
+      if (missing === null) await sink.addMessages(messages);
+      else lastMissing = missing.last;
+      after = missing?.last ?? messages.at(-1)!.seq;
+    }
+    return { after, lastMissing };
+  }
+}
+
+/** The last message copied, and the last one that was missing from the stream (0 if none was). */
+interface Progress {
+  readonly after: number;
+  readonly lastMissing: number;
+}
+
+/** Forwards the answers of each entry to a sink once, however often the entry is read. */
+class AnswerQueue {
+  readonly #sink: StoreSink;
+  readonly #entries: Entry[] = [];
+  #lastIndex = 0;
+
+  constructor(sink: StoreSink) {
+    this.#sink = sink;
+  }
+
+  add(entry: Entry): void {
+    if (entry.index <= this.#lastIndex || entry.answers.length === 0) return;
+    this.#lastIndex = entry.index;
+    this.#entries.push(entry);
+  }
+
+  async flush(): Promise<void> {
+    for (const { answers, time } of this.#entries.splice(0)) {
+      await this.#sink.addAnswers(answers, time);
+    }
+  }
+}
+
+/** Whether a missing message is still needed and isn't recorded as lost. */
+function isUnexplained(seq: number, { prunedUpTo, history }: Checkpoint): boolean {
+  return seq > prunedUpTo &&
+    !history?.deletions.some(({ first, last }) => first <= seq && seq <= last);
+}
+
+function toStoreState(checkpoint: Checkpoint): StoreState {
+  const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
+  return { store, history, lastSeq, lastAt, prunedUpTo, members };
+}

@@ -1,0 +1,295 @@
+/**
+ * The connections on which a coordinator delivers messages to participants. The coordinator opens
+ * them, unless a participant has an outbound address, in which case it waits for the participant to
+ * connect.
+ */
+
+import type { Address } from "../../base/address.ts";
+import {
+  type LinkCloseReason,
+  MAX_MEMBERS,
+  type MemberId,
+  type Message,
+} from "../../persistent/protocol/messages.ts";
+import { isOutbound } from "../../persistent/protocol/outbound_address.ts";
+import type { LogPosition } from "../../persistent/protocol/store_history.ts";
+import { DeliverFrames } from "../../persistent/wire/deliver_frames.ts";
+import {
+  type CoordinatorReply,
+  decodeDeliveryReply,
+  decodeReceive,
+  type DeliveryMessage,
+  type Open,
+  type Receive,
+} from "../../persistent/wire/persistent_messages.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { hasExited, type ProcessIdentity } from "../../os/process_identity.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { IncomingConnections } from "./incoming_connections.ts";
+
+/** The timeout for connecting, and again for the reply to `open`. */
+const OPEN_TIMEOUT_MS = 5000;
+
+/** Much more than the delivery window. */
+const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+
+/** How often to send `alive` to participants that support it. */
+const HEARTBEAT_MS = 1000;
+
+/** The recipient and start position of a connection. */
+type Opening = Omit<Open, "type" | "alive">;
+
+/** A connection attempt, which lasts until the participant has answered `open`. */
+interface Attempt {
+  readonly open: Opening;
+  readonly isOutbound: boolean;
+  /** Cancels the attempt without calling the handler. */
+  readonly canceller: AbortController;
+}
+
+export interface DeliveryHandler {
+  /** Whether this session may open a delivery connection itself. */
+  expectsConnection(id: MemberId, session: string): boolean;
+  /**
+   * The participant has accepted `open`. `at` is the send time of its message `logged`, if it
+   * reports one.
+   */
+  linkOpened(
+    link: number,
+    id: MemberId,
+    session: string,
+    logged: number,
+    at?: number,
+    diverged?: LogPosition,
+  ): void;
+  /**
+   * An attempt failed. `reason` is null if the attempt was only waiting for the participant.
+   * `isGone` means that the local kernel reports the participant's process as exited.
+   */
+  linkFailed(id: MemberId, session: string, reason: string | null, isGone: boolean): void;
+  /** The participant has acknowledged all messages up to `seq`. */
+  acknowledged(link: number, seq: number): void;
+  /** The participant or the network has closed the connection. */
+  linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void;
+}
+
+export class DeliveryConnections {
+  readonly #handler: DeliveryHandler;
+  readonly #authenticator: Authenticator | undefined;
+  readonly #links = new Map<
+    number,
+    { readonly id: MemberId; readonly connection: TcpConnection }
+  >();
+  /** The process that last answered for each member, ordered from oldest to newest. */
+  readonly #processes = new Map<
+    MemberId,
+    { readonly session: string; readonly identity: ProcessIdentity }
+  >();
+  /** The latest pending attempt for each member. */
+  readonly #attempts = new Map<MemberId, Attempt>();
+  readonly #incoming = new IncomingConnections();
+  readonly #frames = new DeliverFrames();
+  /** All members at the same position get the same array, which is encoded only once. */
+  readonly #encoded = new WeakMap<readonly Message[], Uint8Array[]>();
+  readonly #closing = new AbortController();
+  readonly #running = new Set<Promise<void>>();
+  /** The connections whose participants expect heartbeats. */
+  readonly #heartbeatConnections = new Set<TcpConnection>();
+  readonly #heartbeatTimer = setInterval(() => {
+    this.#sendHeartbeats();
+    this.#cancelStaleAttempts();
+  }, HEARTBEAT_MS);
+  #lastLinkId = 0;
+
+  /** @param authenticator Encrypts the connections if the group is closed. */
+  constructor(handler: DeliveryHandler, authenticator?: Authenticator) {
+    this.#handler = handler;
+    this.#authenticator = authenticator;
+  }
+
+  /**
+   * Connects to a participant, or waits for it to connect, and sends `open`. See {@linkcode
+   * CoordinatorOutbox.connect}.
+   */
+  connect(address: Address, open: Opening): void {
+    const attempt = { open, isOutbound: isOutbound(address), canceller: new AbortController() };
+    const previous = this.#attempts.get(open.id);
+    if (previous?.isOutbound || attempt.isOutbound) previous?.canceller.abort();
+    this.#attempts.set(open.id, attempt);
+    const running: Promise<void> = this.#run(address, attempt).finally(() =>
+      this.#running.delete(running)
+    );
+    this.#running.add(running);
+  }
+
+  /**
+   * Handles a connection that a participant has opened with `receive`. Resolves when it has closed.
+   */
+  async accept(connection: TcpConnection, message: unknown): Promise<void> {
+    const refuse = (reason: string) =>
+      void connection.send({ type: "error", request: "", reason } satisfies CoordinatorReply);
+    let receive: Receive;
+    try {
+      receive = decodeReceive(message);
+    } catch (error) {
+      refuse((error as Error).message);
+      return await connection.reject("malformed");
+    }
+    // Only the member's process knows its session ID, so no other client can replace its
+    // connection.
+    if (this.#handler.expectsConnection(receive.id, receive.session)) {
+      return await this.#incoming.offer(receive, connection);
+    }
+    refuse(`${receive.id} isn't online with this session and an outbound address`);
+  }
+
+  /** Sends messages on a connection, unless it is closed. */
+  deliver(link: number, messages: readonly Message[]): void {
+    const connection = this.#links.get(link)?.connection;
+    if (connection === undefined) return;
+    let frames = this.#encoded.get(messages);
+    if (frames === undefined) {
+      frames = this.#frames.encode(messages);
+      this.#encoded.set(messages, frames);
+    }
+    for (const frame of frames) void connection.sendFrame(frame);
+  }
+
+  /**
+   * Sends the reason and closes a connection. Returns its member, or undefined if it was already
+   * closed.
+   */
+  closeLink(link: number, why: LinkCloseReason): MemberId | undefined {
+    const { id, connection } = this.#links.get(link) ?? {};
+    if (connection === undefined) return undefined;
+    this.#links.delete(link);
+    void connection.send({ type: "close", why } satisfies DeliveryMessage);
+    void connection.finish();
+    return id;
+  }
+
+  /**
+   * Closes all connections without sending `close`, so that participants wait for the coordinator
+   * to return.
+   */
+  async close(): Promise<void> {
+    clearInterval(this.#heartbeatTimer);
+    this.#closing.abort(new Error("The coordinator is stopping"));
+    for (const { connection } of this.#links.values()) connection.close();
+    this.#incoming.close();
+    await Promise.all(this.#running);
+  }
+
+  async #run(address: Address, attempt: Attempt): Promise<void> {
+    const { open, isOutbound, canceller } = attempt;
+    const { id, session } = open;
+    const signal = AbortSignal.any([this.#closing.signal, canceller.signal]);
+    let connection: TcpConnection | undefined;
+    let link: number;
+    try {
+      connection = isOutbound
+        ? await this.#incoming.claim(open, signal)
+        : await connectTcp(`participant ${id}`, address, {
+          timeoutMs: OPEN_TIMEOUT_MS,
+          signal,
+          maxQueuedBytes: MAX_QUEUED_BYTES,
+          authenticator: this.#authenticator,
+        });
+      const { logged, at, diverged, process } = await this.#open(connection, open, signal);
+      if (process !== undefined) this.#recordProcess(open, process);
+      signal.throwIfAborted();
+      link = ++this.#lastLinkId;
+      this.#links.set(link, { id, connection });
+      this.#handler.linkOpened(link, id, session, logged, at, diverged);
+    } catch (error) {
+      if (connection !== undefined) this.#release(connection);
+      if (signal.aborted) return;
+      const reason = isOutbound ? null : (error as Error).message;
+      return this.#handler.linkFailed(id, session, reason, this.#hasExited(open));
+    } finally {
+      if (this.#attempts.get(id) === attempt) this.#attempts.delete(id);
+    }
+    const reason = await this.#readAcks(connection, link);
+    this.#release(connection);
+    if (this.#links.delete(link)) this.#handler.linkClosed(link, id, reason, isOutbound);
+  }
+
+  #release(connection: TcpConnection): void {
+    this.#heartbeatConnections.delete(connection);
+    connection.close();
+    this.#incoming.release(connection);
+  }
+
+  #recordProcess({ id, session }: Opening, identity: ProcessIdentity): void {
+    this.#processes.delete(id);
+    this.#processes.set(id, { session, identity });
+    if (this.#processes.size > MAX_MEMBERS) {
+      this.#processes.delete(this.#processes.keys().next().value!);
+    }
+  }
+
+  /**
+   * No network event proves an exit: a firewall or proxy may refuse the connection, and another
+   * process may have the old address of one that has moved.
+   */
+  #hasExited({ id, session }: Opening): boolean {
+    const process = this.#processes.get(id);
+    return process?.session === session && hasExited(process.identity);
+  }
+
+  /** Sends `open` and returns the participant's reply. */
+  async #open(connection: TcpConnection, open: Opening, signal: AbortSignal) {
+    void connection.send({ type: "open", ...open, alive: true } satisfies DeliveryMessage);
+    const close = () => connection.close();
+    const timer = setTimeout(close, OPEN_TIMEOUT_MS);
+    signal.addEventListener("abort", close);
+    if (signal.aborted) close();
+    const message = await connection.receive();
+    signal.removeEventListener("abort", close);
+    clearTimeout(timer);
+    if (message === undefined) {
+      throw new Error(`No answer from participant ${open.id} (${connection.closeReason})`);
+    }
+    const reply = decodeDeliveryReply(message);
+    if (reply.type === "error") throw new Error(reply.reason);
+    if (reply.type !== "opened" || reply.id !== open.id || reply.session !== open.session) {
+      throw new Error(`Not participant ${open.id} in its latest session`);
+    }
+    if (reply.watches) this.#heartbeatConnections.add(connection);
+    return reply;
+  }
+
+  #sendHeartbeats(): void {
+    for (const connection of this.#heartbeatConnections) {
+      void connection.send({ type: "alive" } satisfies DeliveryMessage);
+    }
+  }
+
+  /** Stops waiting for sessions that have ended and for processes that have exited. */
+  #cancelStaleAttempts(): void {
+    for (const { open, isOutbound, canceller } of this.#attempts.values()) {
+      if (!isOutbound) continue;
+      const isGone = this.#hasExited(open);
+      if (!isGone && this.#handler.expectsConnection(open.id, open.session)) continue;
+      canceller.abort();
+      this.#handler.linkFailed(open.id, open.session, null, isGone);
+    }
+  }
+
+  /** Processes acknowledgements until the connection closes, and returns the reason. */
+  async #readAcks(connection: TcpConnection, link: number): Promise<string> {
+    for (;;) {
+      const message = await connection.receive();
+      if (message === undefined) return connection.closeReason ?? "closed";
+      try {
+        const reply = decodeDeliveryReply(message);
+        if (reply.type === "error") return reply.reason;
+        if (reply.type === "opened") return "it sent opened twice";
+        if (this.#links.has(link)) this.#handler.acknowledged(link, reply.seq);
+      } catch (error) {
+        return (error as Error).message;
+      }
+    }
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * The delivery connections that participants open to the coordinator. Each is matched with the
+ * protocol's connection attempt for that session, in whichever order they occur.
+ */
+
+import { addAbortListener } from "node:events";
+import { waitAtMost } from "../../os/pause.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import type { Receive } from "../../persistent/wire/persistent_messages.ts";
+
+/**
+ * How long a connection waits for an attempt. One normally follows within a turn, unless the store
+ * is slow.
+ */
+const CLAIM_TIMEOUT_MS = 5000;
+
+type Session = Pick<Receive, "id" | "session">;
+
+/** A connection that a participant has opened. */
+class Offer {
+  readonly claimed = Promise.withResolvers<void>();
+  readonly released = Promise.withResolvers<void>();
+  isClaimed = false;
+
+  constructor(readonly connection: TcpConnection) {}
+
+  /** Closes the connection. If it has been claimed, the claimer still has to release it. */
+  withdraw(): void {
+    this.connection.close();
+    this.claimed.resolve();
+  }
+}
+
+export class IncomingConnections {
+  /** The latest connection of each session. */
+  readonly #offers = new Map<string, Offer>();
+  /** The attempts that have no connection yet. */
+  readonly #waiting = new Map<string, (connection: TcpConnection) => void>();
+  readonly #claimed = new Map<TcpConnection, Offer>();
+
+  /**
+   * Offers a connection. It replaces the session's previous one, which may be half-open. Resolves
+   * when the connection is no longer needed.
+   */
+  async offer(session: Session, connection: TcpConnection): Promise<void> {
+    const key = sessionKey(session);
+    const offer = new Offer(connection);
+    this.#offers.get(key)?.withdraw();
+    this.#offers.set(key, offer);
+    this.#match(key);
+    await waitAtMost(CLAIM_TIMEOUT_MS, offer.claimed.promise);
+    if (offer.isClaimed) await offer.released.promise;
+    if (this.#offers.get(key) === offer) this.#offers.delete(key);
+  }
+
+  /** Waits for a session's next connection, which the caller must release. Rejects on abort. */
+  async claim(session: Session, signal: AbortSignal): Promise<TcpConnection> {
+    const key = sessionKey(session);
+    const { promise, resolve, reject } = Promise.withResolvers<TcpConnection>();
+    using _abort = addAbortListener(signal, () => {
+      if (this.#waiting.get(key) === resolve) this.#waiting.delete(key);
+      reject(signal.reason);
+    });
+    this.#waiting.set(key, resolve);
+    this.#match(key);
+    return await promise;
+  }
+
+  /** Releases a claimed connection. Other connections are ignored. */
+  release(connection: TcpConnection): void {
+    this.#claimed.get(connection)?.released.resolve();
+    this.#claimed.delete(connection);
+  }
+
+  close(): void {
+    for (const offer of this.#offers.values()) offer.withdraw();
+  }
+
+  #match(key: string): void {
+    const offer = this.#offers.get(key);
+    const take = this.#waiting.get(key);
+    if (offer === undefined || offer.isClaimed || take === undefined) return;
+    this.#waiting.delete(key);
+    this.#claimed.set(offer.connection, offer);
+    offer.isClaimed = true;
+    offer.claimed.resolve();
+    take(offer.connection);
+  }
+}
+
+/** The key is unambiguous because member IDs contain no white space. */
+function sessionKey({ id, session }: Session): string {
+  return `${id} ${session}`;
+}

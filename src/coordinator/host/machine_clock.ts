@@ -1,0 +1,97 @@
+/**
+ * Distinguishes elapsed time from changes to the system clock.
+ *
+ * The wall clock jumps ahead when the machine wakes up, and also when it is corrected, which may
+ * happen while the coordinator is down. The uptime shows which it was: on Linux, macOS and Windows,
+ * `Deno.osUptime()` includes sleep and isn't affected by setting the clock.
+ */
+
+import { WallClock } from "../../os/wall_clock.ts";
+import type { Millis } from "../../base/process.ts";
+import { programOutput } from "../../os/subprocess.ts";
+
+/** A simultaneous reading of the wall clock and the uptime. */
+export interface ClockReading {
+  /** The wall-clock time. */
+  readonly at: Millis;
+  /** The machine's uptime. */
+  readonly upMs: Millis;
+  /** Identifies the boot. */
+  readonly boot: string;
+}
+
+/** Uptimes are whole seconds, so the difference of two can be off by this much. */
+const ROUNDING_MS: Millis = 1000;
+
+/**
+ * Returns how far the wall clock was set ahead between two readings, or 0 if that is unknown. Errs
+ * on the high side, because an underestimate would shorten td for offline members.
+ */
+export function setAheadMs(before: ClockReading, after: ClockReading): Millis {
+  if (before.boot !== after.boot) return 0;
+  const aheadMs = after.at - before.at - (after.upMs - before.upMs);
+  return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
+}
+
+/** A wall clock that reports its jumps. */
+export class MachineClock {
+  readonly #clock = new WallClock();
+  readonly #boot: string;
+  /** The reading at the last jump, or at the call to `subscribe`. */
+  #reading: ClockReading | null = null;
+  /** The total of all jumps as of the last read. */
+  #jumpedMs: Millis = 0;
+  #onReading: (reading: ClockReading, setAheadMs: Millis) => void = () => {};
+
+  /** @param boot The result of {@linkcode readBoot}. */
+  constructor(boot: string) {
+    this.#boot = boot;
+  }
+
+  /**
+   * Calls `onReading` immediately, and after each jump before `now` returns the new time. It gets
+   * the reading, and how far the clock was set ahead since the previous one.
+   *
+   * @param before The last reading that an earlier process stored, if any.
+   */
+  subscribe(
+    before: ClockReading | null,
+    onReading: (reading: ClockReading, setAheadMs: Millis) => void,
+  ): void {
+    this.#reading = before;
+    this.#onReading = onReading;
+    this.#notify(this.#clock.now());
+  }
+
+  /** Returns the milliseconds since the epoch. The result never decreases. */
+  now(): Millis {
+    const now = this.#clock.now();
+    if (this.#clock.aheadMs !== this.#jumpedMs) this.#notify(now);
+    return now;
+  }
+
+  #notify(at: Millis): void {
+    const reading = { at, upMs: Deno.osUptime() * 1000, boot: this.#boot };
+    const aheadMs = setAheadMs(this.#reading ?? reading, reading);
+    this.#jumpedMs = this.#clock.aheadMs;
+    this.#reading = reading;
+    this.#onReading(reading, aheadMs);
+  }
+}
+
+/** Returns the machine's boot ID, or a random ID if it is unavailable. */
+export async function readBoot(): Promise<string> {
+  try {
+    const boot = (await readBootId()).trim();
+    if (boot !== "") return boot;
+  } catch {
+    // Windows has neither /proc nor sysctl.
+  }
+  return crypto.randomUUID();
+}
+
+async function readBootId(): Promise<string> {
+  if (Deno.build.os === "linux") return await Deno.readTextFile("/proc/sys/kernel/random/boot_id");
+  const { stdout } = await programOutput("sysctl", { args: ["-n", "kern.bootsessionuuid"] });
+  return new TextDecoder().decode(stdout);
+}

@@ -1,0 +1,218 @@
+/**
+ * Checks a store's file. SQLite reads it first, as a coordinator would. If that finds damage, the
+ * pages are read directly to determine what a repair would save.
+ */
+
+import { existsSync, realpathSync, rmSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { isTransient } from "../../../os/transient_error.ts";
+import { type CopyOptions, runSteps, type StoreSink } from "../copy/store_copy.ts";
+import { hasChecksum, verifyChecksum } from "../sqlite/sqlite_backup.ts";
+import { type Incompleteness, StoreError, storeError } from "../sqlite/sqlite_errors.ts";
+import { lockWal } from "../sqlite/sqlite_open.ts";
+import { SqliteReader } from "../sqlite/sqlite_reader.ts";
+import {
+  APPLICATION_ID,
+  createIfEmpty,
+  hasRowChecksums,
+  hasTable,
+  IN_MEMORY,
+  LATEST_FORMAT,
+} from "../sqlite/sqlite_schema.ts";
+import { isBeforeFirstCheckpoint } from "../sqlite/sqlite_stamp.ts";
+import { readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
+import { isIntact, UNKNOWN_MEMBERS } from "./findings.ts";
+import { salvageRows, tablesInSchema } from "./salvage.ts";
+import { PageFile } from "./sqlite_pages.ts";
+import { type Row, type StoreRows, TABLES } from "./store_rows.ts";
+import { type FileFindings, surveyRows } from "./survey.ts";
+
+/** The maximum number of SQLite integrity errors that are reported. */
+const MAX_INTEGRITY_ERRORS = 5;
+
+const INCOMPLETE: Readonly<Record<Incompleteness, string>> = {
+  "missing-wal":
+    "it is an incomplete copy: its -wal file, which has the latest changes, is missing",
+  "foreign-wal": "its -wal file belongs to another store, or to another state of this one",
+  "empty": "the file is empty",
+};
+
+export interface FileCheck {
+  readonly findings: FileFindings;
+  /** Copies the recoverable data into a sink. */
+  salvage(sink: StoreSink): Promise<FileFindings>;
+}
+
+/** The result of reading a file with SQLite. */
+interface SqliteCheck {
+  readonly problems: string[];
+  incomplete: Incompleteness | null;
+  /**
+   * Whether the file is a backup that has changed since it was made, although SQLite finds no
+   * damage.
+   */
+  isAltered: boolean;
+  /** Null unless everything could be read. */
+  findings: FileFindings | null;
+}
+
+/**
+ * Reads a whole store without modifying it.
+ *
+ * @throws {Error} with a one-line message that names the file, if it is missing, unreadable, or not
+ * a store of this version.
+ */
+export async function checkFile(path: string, options: CopyOptions): Promise<FileCheck> {
+  // Read the marker before the rows, so that a running store's marker is never ahead of them.
+  const marker = readMarker(path);
+  const pageProblems = checkPages(path);
+  const indexPath = `${realpathSync(path)}-shm`;
+  const hadIndex = existsSync(indexPath);
+  const check = await readWithSqlite(path, marker, options)
+    .finally(() => hadIndex || removeUnusedIndex(path, indexPath));
+  const problems = [...pageProblems, ...check.problems];
+  const salvage = async (sink: StoreSink): Promise<FileFindings> => {
+    using file = new PageFile(path, check.incomplete !== "foreign-wal");
+    const { application, format } = readHeader(file);
+    const evidence = {
+      format: application === APPLICATION_ID && format <= LATEST_FORMAT ? format : null,
+      marker,
+      isEndInDoubt: check.incomplete !== null || file.walDamagedAt !== null,
+    };
+    const findings = await surveyRows(salvageRows(file), evidence, sink);
+    // The only row that can be missing without a trace is a member's.
+    const lost = check.isAltered && isIntact(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
+    return { ...findings, lost, problems: [...new Set([...problems, ...findings.problems])] };
+  };
+  const findings = problems.length === 0 ? check.findings! : await salvage(countingSink(options));
+  return { findings, salvage };
+}
+
+/** SQLite can't read a WAL without creating an index, and a read-only connection leaves that behind. */
+function removeUnusedIndex(path: string, indexPath: string): void {
+  if (!existsSync(indexPath)) return;
+  try {
+    using _lock = lockWal(path);
+    rmSync(indexPath);
+  } catch {
+    // A coordinator has started in the meantime and is using the index.
+  }
+}
+
+/**
+ * Returns the damage that SQLite silently ignores.
+ *
+ * @throws {Error} if the file is one that a repair must not touch.
+ */
+function checkPages(path: string): string[] {
+  if (!Deno.statSync(path).isFile) throw new StoreError(`${path}: not a file`);
+  using file = new PageFile(path);
+  const { application, format } = readHeader(file);
+  const tables = tablesInSchema(file);
+  if (application !== APPLICATION_ID && tables?.size && !tables.has("members")) {
+    throw new StoreError(`${path}: the database of another program`);
+  }
+  if (application === APPLICATION_ID && format > LATEST_FORMAT && format < 256) {
+    throw new StoreError(`${path}: made by another version of mpcomm`);
+  }
+  const problems = pageProblems(file);
+  if (problems.length === 0) return [];
+  // Check twice, because a running coordinator may have been writing there.
+  using again = new PageFile(path);
+  return pageProblems(again).filter((problem) => problems.includes(problem));
+}
+
+function pageProblems({ isCutOff, walDamagedAt }: PageFile): string[] {
+  const problems = isCutOff ? ["the file is cut off within a page"] : [];
+  if (walDamagedAt !== null) problems.push(`its -wal file is damaged at byte ${walDamagedAt}`);
+  return problems;
+}
+
+function readHeader(file: PageFile) {
+  const view = new DataView((file.read(1) ?? new Uint8Array(100)).buffer);
+  return { format: view.getUint32(60), application: view.getUint32(68) };
+}
+
+async function readWithSqlite(
+  path: string,
+  marker: StoreMarker | null,
+  options: CopyOptions,
+): Promise<SqliteCheck> {
+  const problems: string[] = [];
+  const check: SqliteCheck = { problems, incomplete: null, isAltered: false, findings: null };
+  if (Deno.statSync(path).size === 0) {
+    return { ...check, problems: [INCOMPLETE.empty], incomplete: "empty" };
+  }
+  try {
+    using reader = SqliteReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
+    const { db, format } = reader;
+    check.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
+    if (check.incomplete !== null) problems.push(INCOMPLETE[check.incomplete]);
+    problems.push(...schemaProblems(reader), ...integrityProblems(db));
+    if (problems.length > 0) return check;
+    const evidence = { format, marker, isEndInDoubt: false };
+    const findings = await surveyRows(readRows(db), evidence, countingSink(options));
+    check.findings = { ...findings, hasChecksums: hasRowChecksums(db) };
+    check.isAltered = true; // Stays set if the next line throws.
+    if (hasChecksum(db)) await runSteps(verifyChecksum(db, path), options.signal);
+    check.isAltered = false;
+  } catch (error) {
+    options.signal.throwIfAborted();
+    const described = storeError(error, path);
+    if (isTransient(described)) throw described;
+    const { message } = (described.cause ?? described) as Error;
+    const reason = message.replace(`${path}: `, "").replace(/;.*/, "");
+    problems.push(`it can't be opened or read: ${reason}`);
+  }
+  return check;
+}
+
+/** The schema is text without a checksum, and may still parse after damage. */
+function schemaProblems(reader: SqliteReader): string[] {
+  // These queries name their columns, which covers the tables of format 1 too.
+  reader.messages(Number.MAX_SAFE_INTEGER).next();
+  reader.answers(Number.MAX_SAFE_INTEGER).next();
+  using model = new DatabaseSync(IN_MEMORY);
+  createIfEmpty(model);
+  const describeColumns = (db: DatabaseSync, table: string) =>
+    JSON.stringify(db.prepare("SELECT * FROM pragma_table_info(?)").all(table)).slice(0, -1);
+  // Later formats have only added columns.
+  return model.prepare("SELECT name FROM sqlite_schema").all()
+    .map(({ name }) => String(name))
+    .filter((table) => !describeColumns(model, table).startsWith(describeColumns(reader.db, table)))
+    .map((table) => `the columns of the table ${table} are wrong`);
+}
+
+function integrityProblems(db: DatabaseSync): string[] {
+  return db.prepare(`PRAGMA integrity_check(${MAX_INTEGRITY_ERRORS})`).all()
+    .flatMap((row) => String(row.integrity_check).split("\n"))
+    .filter((line) => line !== "ok" && !line.startsWith("***"))
+    .map((line) => `SQLite's integrity check says: ${line}`);
+}
+
+function readRows(db: DatabaseSync): StoreRows {
+  return function* (kind) {
+    const table = TABLES[kind].find((name) => hasTable(db, name));
+    if (table === undefined && kind === "history") return;
+    if (table === undefined) throw new TypeError(`the table ${TABLES[kind][0]} is missing`);
+    for (const row of db.prepare(`SELECT * FROM ${table}`).iterate()) {
+      yield Object.values(row) as Row;
+    }
+  };
+}
+
+/** Returns a sink that only counts, and yields so that signal handlers can run. */
+function countingSink({ signal, onProgress }: CopyOptions): StoreSink {
+  let count = 0;
+  const yieldToSignals = async () => {
+    await new Promise((resolve) => setTimeout(resolve));
+    signal.throwIfAborted();
+  };
+  return {
+    addMessages: async (messages) => {
+      onProgress("checked", count += messages.length);
+      await yieldToSignals();
+    },
+    addAnswers: yieldToSignals,
+  };
+}

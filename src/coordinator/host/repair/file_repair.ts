@@ -1,0 +1,102 @@
+/**
+ * Replaces a damaged store's file with a new one that has all recoverable data. The damaged files
+ * are kept under other names, and a failed repair changes nothing.
+ */
+
+import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
+import { writeStoreFile } from "../copy/file_target.ts";
+import type { CopyOptions } from "../copy/store_copy.ts";
+import { fileError, IN_USE, requireWritable, transientError } from "../sqlite/sqlite_errors.ts";
+import { fileIdentity, lockWal } from "../sqlite/sqlite_open.ts";
+import { checkFile } from "./file_check.ts";
+import { type CheckOutcome, checkOutcome, repairedState } from "./findings.ts";
+
+/** The files that hold a store's data. */
+const SUFFIXES = ["", "-wal"];
+
+/**
+ * Checks a store, and repairs it if it is damaged and anything is recoverable.
+ *
+ * @throws {Error} with a one-line message that names the file.
+ */
+export async function repairFile(path: string, options: CopyOptions): Promise<CheckOutcome> {
+  const realPath = Deno.realPathSync(path);
+  lockWal(path)[Symbol.dispose](); // Refuse a running store before reading it.
+  const before = fileVersion(realPath);
+  const { findings, salvage } = await checkFile(path, options);
+  const outcome = checkOutcome(findings);
+  if (outcome.result === "whole" || findings.state === null) return outcome;
+
+  requireWritable(path);
+  using _lock = lockWal(path);
+  const original = findUnusedName(realPath);
+  const file = fileIdentity(realPath);
+  const { isBackup } = findings;
+  let saved = findings;
+  await writeStoreFile(path, async (sink) => {
+    saved = await salvage(sink);
+    if (saved.state === null) throw transientError(path, IN_USE);
+    return repairedState(saved.state, saved.lost);
+  }, {
+    ...options,
+    isBackup,
+    beforeChange(): void {
+      // A coordinator may have started before the lock was taken, or there was no WAL to lock.
+      if (fileVersion(realPath) !== before) throw transientError(path, IN_USE);
+      keepOriginal(realPath, original);
+    },
+  }).catch((error) => {
+    if (fileIdentity(realPath) === file) restoreOriginal(realPath, original);
+    throw error;
+  });
+  // The marker's information is now in the history.
+  if (!isBackup) rmSync(`${realPath}-marker`, { force: true });
+  return { result: "repaired", findings: saved, original };
+}
+
+/** Returns a string that changes whenever the data does. */
+function fileVersion(path: string): string {
+  return SUFFIXES.map((suffix) => {
+    const file = statSync(path + suffix, { throwIfNoEntry: false });
+    return file?.size ? `${file.ino} ${file.size} ${file.mtimeMs}` : "";
+  }).join();
+}
+
+function findUnusedName(path: string): string {
+  for (let number = 1;; number++) {
+    const name = `${path}.damaged${number === 1 ? "" : `.${number}`}`;
+    if (SUFFIXES.every((suffix) => !lstatSync(name + suffix, { throwIfNoEntry: false }))) {
+      return name;
+    }
+  }
+}
+
+/**
+ * Links or copies the files to `name` instead of renaming them, so that the store's path always
+ * exists.
+ */
+function keepOriginal(path: string, name: string): void {
+  try {
+    for (const suffix of SUFFIXES) {
+      if (!statSync(path + suffix, { throwIfNoEntry: false })) continue;
+      try {
+        Deno.linkSync(path + suffix, name + suffix);
+      } catch {
+        // Not every file system has hard links.
+        copyFileSync(path + suffix, name + suffix, constants.COPYFILE_EXCL);
+        using copy = Deno.openSync(name + suffix, { write: true });
+        copy.syncSync();
+      }
+    }
+  } catch (error) {
+    throw fileError(error, name);
+  }
+}
+
+/** Undoes `keepOriginal`, and the removal of the WAL that precedes the rename of the new file. */
+function restoreOriginal(path: string, name: string): void {
+  if (fileIdentity(`${path}-wal`) === null && fileIdentity(`${name}-wal`) !== null) {
+    Deno.renameSync(`${name}-wal`, `${path}-wal`);
+  }
+  for (const suffix of SUFFIXES) rmSync(name + suffix, { force: true });
+}

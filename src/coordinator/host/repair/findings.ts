@@ -1,0 +1,141 @@
+/** The findings of a store check, for both kinds of store. */
+
+import type { MemberId } from "../../../persistent/protocol/messages.ts";
+import {
+  type Deletion,
+  type HistoryLog,
+  type Loss,
+  MAX_DELETIONS,
+  recordDeletion,
+  recordRestore,
+  type StoreHistory,
+} from "../../../persistent/protocol/store_history.ts";
+import type { StoreState } from "../copy/store_copy.ts";
+
+/** Data that a store has lost and that its history doesn't record yet. */
+export type LostData =
+  /** Their sequence numbers aren't reused. */
+  | ({ readonly what: "messages" } & Deletion)
+  /** The latest changes may be missing. */
+  | ({ readonly what: "end" } & Loss)
+  /** The members in `ids`, and an unknown number of others if `hasUnknown`. */
+  | { readonly what: "members"; readonly ids: readonly MemberId[]; readonly hasUnknown: boolean }
+  /** The answers to at least `count` requests. */
+  | { readonly what: "answers"; readonly count: number }
+  | { readonly what: "name" | "history" };
+
+/** Members are lost, but it is unknown which. */
+export const UNKNOWN_MEMBERS: LostData = { what: "members", ids: [], hasUnknown: true };
+
+/** The result of reading a whole store. */
+export interface Findings {
+  /** Short descriptions of the damage to the files or the stream. */
+  readonly problems: readonly string[];
+  readonly lost: readonly LostData[];
+  /** The remaining state, without any record of `lost`. Null if nothing remains. */
+  readonly state: StoreState | null;
+  /** The number of readable messages and answers. */
+  readonly messages: number;
+  readonly answers: number;
+  /** False for a file in which corruption may go undetected. */
+  readonly hasChecksums?: boolean;
+}
+
+export function isIntact({ problems, lost, state }: Findings): boolean {
+  return state !== null && problems.length === 0 && lost.length === 0;
+}
+
+/** The result of a check or a repair. */
+export interface CheckOutcome {
+  readonly result: "whole" | "damaged" | "repaired";
+  readonly findings: Findings;
+  /** Where a repair has kept the damaged file. */
+  readonly original?: string;
+}
+
+/** Returns the outcome of a check without a repair. */
+export function checkOutcome(findings: Findings): CheckOutcome {
+  return { result: isIntact(findings) ? "whole" : "damaged", findings };
+}
+
+/**
+ * Returns the known members that a loss affects. Their cursors may be a second behind their logs.
+ */
+export function affectedMembers(loss: LostData, state: StoreState | null): MemberId[] {
+  if (loss.what === "members") return [...loss.ids];
+  return (state?.members ?? [])
+    .filter(({ cursor }) => loss.what !== "messages" || cursor < loss.last)
+    .map(({ id }) => id)
+    .sort();
+}
+
+/**
+ * Returns the remaining state with the losses recorded in its history, so that members are
+ * notified.
+ */
+export function repairedState(state: StoreState, lost: readonly LostData[]): StoreState {
+  const { lastSeq, prunedUpTo } = state;
+  const log = historyLog(state.store, withDeletions(state.history, lost));
+  const end = lost.find((loss) => loss.what === "end");
+  const hasLostMembers = lost.some(({ what }) => what === "members");
+  if (end !== undefined || hasLostMembers) {
+    const membersAfter = hasLostMembers ? prunedUpTo : undefined;
+    const restore = { after: end?.after ?? lastSeq, upTo: end?.upTo ?? lastSeq, membersAfter };
+    recordRestore(log, crypto.randomUUID(), restore, Math.max(Date.now(), state.lastAt));
+  }
+  // Sequence numbers above `lastSeq` will be reused for new messages.
+  const members = state.members.map(({ queued, ...record }) => ({
+    ...record,
+    cursor: Math.min(record.cursor, lastSeq),
+    ...(queued !== undefined && queued.seq <= lastSeq ? { queued } : {}),
+  }));
+  return { ...state, store: log.store, history: log.history, members };
+}
+
+/** Returns the history with the lost messages added. */
+export function withDeletions(history: StoreHistory, lost: readonly LostData[]): StoreHistory {
+  const log = historyLog("", { ...history, deletions: [] });
+  const gaps = [...history.deletions, ...lost.filter((loss) => loss.what === "messages")];
+  for (const gap of mergeClosest(gaps)) recordDeletion(log, gap);
+  return log.history;
+}
+
+function historyLog(store: string, history: StoreHistory): HistoryLog {
+  const log: HistoryLog = {
+    store,
+    history,
+    saveHistory: (store, history) => void Object.assign(log, { store, history }),
+  };
+  return log;
+}
+
+/**
+ * Merges the closest ranges until they fit into a history. Messages within a merged range that the
+ * store still has are delivered.
+ */
+function mergeClosest(gaps: readonly Deletion[]): Deletion[] {
+  const sorted = gaps.toSorted((one, other) => one.first - other.first);
+  const distanceBefore = (i: number) => sorted[i]!.first - sorted[i - 1]!.last;
+  const starts = new Set(
+    [...sorted.keys()].slice(1)
+      .sort((one, other) => distanceBefore(other) - distanceBefore(one))
+      .slice(0, MAX_DELETIONS - 1),
+  );
+  const joined: Deletion[] = [];
+  for (const [i, { first, last }] of sorted.entries()) {
+    const before = i === 0 || starts.has(i) ? undefined : joined.pop();
+    joined.push({ first: before?.first ?? first, last: Math.max(last, before?.last ?? 0) });
+  }
+  return joined;
+}
+
+/** Returns the parts of a gap that a history doesn't record. */
+export function unrecorded({ first, last }: Deletion, { deletions }: StoreHistory): Deletion[] {
+  const parts: Deletion[] = [];
+  for (const known of deletions.toSorted((one, other) => one.first - other.first)) {
+    if (known.last < first || known.first > last) continue;
+    if (known.first > first) parts.push({ first, last: known.first - 1 });
+    first = known.last + 1;
+  }
+  return first <= last ? [...parts, { first, last }] : parts;
+}

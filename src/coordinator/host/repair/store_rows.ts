@@ -1,0 +1,134 @@
+/**
+ * Defensive decoders for the rows of a store's file in any format. Each returns null for a row that
+ * is damaged or belongs to another table.
+ */
+
+import { integer, text } from "../../../codec/validation.ts";
+import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { Message } from "../../../persistent/protocol/messages.ts";
+import { fromColumns } from "../../../persistent/wire/message_columns.ts";
+import {
+  decodeAnswers,
+  decodeHistory,
+  decodeMessages,
+  memberRecord,
+} from "../../../persistent/wire/stored_data.ts";
+import { type Column, verifyChecksum } from "../sqlite/row_checksum.ts";
+import type { StoreMetadata as HistoryRow } from "../sqlite/sqlite_queries.ts";
+
+/** The columns of a row. Columns that were added after the row was written may be missing. */
+export type Row = readonly Column[];
+
+/** Consecutive messages or answers, with the numbers of the first and the last. */
+export interface Run<T> {
+  readonly first: number;
+  readonly last: number;
+  /** The time of the last item. */
+  readonly at: number;
+  readonly items: readonly T[];
+}
+
+const count = integer(0, Number.MAX_SAFE_INTEGER);
+const name = text(1, 64);
+
+export const DECODERS = {
+  messages: orNull(decodeMessageRow),
+  answers: orNull(decodeAnswerRow),
+  members: orNull(decodeMemberRow),
+  name: orNull(decodeNameRow),
+  history: orNull(decodeHistoryRow),
+} as const;
+
+export type RowKind = keyof typeof DECODERS;
+
+/** The tables that hold each kind of row, current format first. */
+export const TABLES: Readonly<Record<RowKind, readonly string[]>> = {
+  messages: ["message_pages", "messages"],
+  answers: ["answer_pages", "answers"],
+  members: ["members"],
+  name: ["store"],
+  history: ["history"],
+};
+
+/**
+ * Returns the rows of one kind in key order. A null stands for any number of unreadable rows. It
+ * comes first if they may be the first rows, and last if they may be the last.
+ */
+export type StoreRows = (kind: RowKind) => Iterable<Row | null>;
+
+function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
+  const last = count(seq, "seq");
+  const at = count(time, "at");
+  if (third instanceof Uint8Array) verifyChecksum(fourth, [last, at, third]);
+  const items = third instanceof Uint8Array
+    ? decodeMessages(third, last)
+    : fromColumns(last, [at, third, fourth]);
+  const isSorted = items.every((message, i) => message.at >= (items[i - 1]?.at ?? 0));
+  if (!isSorted || items.at(-1)?.at !== at) throw new TypeError("The times are wrong");
+  return makeRun(items, last, at);
+}
+
+function decodeAnswerRow([n, time, third, fourth]: Row): Run<Answer> {
+  const last = count(n, "n");
+  const at = count(time, "at");
+  if (typeof third === "string") {
+    return makeRun([{ request: third, seq: count(fourth, "seq") }], last, at);
+  }
+  verifyChecksum(fourth, [last, at, blob(third)]);
+  return makeRun(decodeAnswers(blob(third)), last, at);
+}
+
+function decodeMemberRow(row: Row): MemberRecord {
+  const [id, host, port, state, session, cursor, offlineSince] = row;
+  const [request = null, seq = null, checksum] = row.slice(7);
+  verifyChecksum(checksum, row.slice(0, 9));
+  if (state === "offline" && offlineSince === null) throw new TypeError("The time is missing");
+  const address = { host, port };
+  const queued = request === null && seq === null ? {} : { queued: { request, seq } };
+  return memberRecord({ id, address, state, session, cursor, offlineSince, ...queued }, "member");
+}
+
+function decodeNameRow(row: Row): string {
+  if (row.length !== 1) throw new TypeError("The row has other columns");
+  return name(row[0], "id");
+}
+
+function decodeHistoryRow(row: Row): HistoryRow {
+  const [store, bytes, lastSeq, lastAt, changedAt, isBackup, checksum] = row;
+  verifyChecksum(checksum, row.slice(0, 6));
+  const history = decodeHistory(blob(bytes));
+  const { epochs, deletions } = history;
+  const isSorted = epochs.every(({ after }, i) => after > (epochs[i - 1]?.after ?? -1));
+  if (!isSorted || deletions.some(({ first, last }) => first < 1 || first > last)) {
+    throw new TypeError("The history contradicts itself");
+  }
+  return {
+    store: name(store, "store"),
+    history,
+    lastSeq: count(lastSeq, "last_seq"),
+    lastAt: count(lastAt, "last_at"),
+    changedAt: count(changedAt, "changed_at"),
+    isBackup: isBackup === 1,
+  };
+}
+
+function makeRun<T>(items: readonly T[], last: number, at: number): Run<T> {
+  if (items.length === 0 || items.length > last) throw new TypeError("The row's number is wrong");
+  return { first: last - items.length + 1, last, at, items };
+}
+
+function blob(column: Column | undefined): Uint8Array {
+  if (column instanceof Uint8Array) return column;
+  throw new TypeError("A column isn't a blob");
+}
+
+function orNull<T>(decode: (row: Row) => T): (row: Row | null) => T | null {
+  return (row) => {
+    try {
+      return row === null ? null : decode(row);
+    } catch (error) {
+      if (error instanceof TypeError || error instanceof SyntaxError) return null;
+      throw error;
+    }
+  };
+}

@@ -1,0 +1,184 @@
+/**
+ * Checks and repairs a store in JetStream. The check reads the store as a coordinator does, plus
+ * all unpruned messages. A repair does the same as a takeover, except that it records lost messages
+ * immediately rather than when a member first needs them.
+ */
+
+import type { Checkpoint, Entry } from "../../../persistent/protocol/replication/entries.ts";
+import { EntryStream } from "../../../persistent/protocol/replication/entry_stream.ts";
+import { REPLICATION_LIMITS } from "../../../persistent/protocol/replication/limits.ts";
+import {
+  type Salvage,
+  StoreReader,
+} from "../../../persistent/protocol/replication/store_reader.ts";
+import {
+  attempt,
+  type Bounds,
+  MissingFailure,
+  StreamFailure,
+  type Task,
+} from "../../../persistent/protocol/replication/tasks.ts";
+import { type Deletion, EMPTY_HISTORY } from "../../../persistent/protocol/store_history.ts";
+import type { CopyOptions, StoreState } from "../copy/store_copy.ts";
+import { ReplicatedStore } from "../copy/stream_source.ts";
+import type { JetStream } from "../replication/jet_stream.ts";
+import { UnusableStoreError } from "../replication/nats_errors.ts";
+import {
+  type CheckOutcome,
+  checkOutcome,
+  type Findings,
+  type LostData,
+  UNKNOWN_MEMBERS,
+  unrecorded,
+  withDeletions,
+} from "./findings.ts";
+
+/** The result of reading the bucket and the entries after the checkpoint. */
+interface StreamScan {
+  readonly reader: StoreReader;
+  readonly salvage: Salvage;
+  /** The number of answers in those entries, and the number missing. */
+  readonly answers: number;
+  readonly lostAnswers: number;
+}
+
+/** Treats a missing stream as empty, since the bucket may still have the members. */
+class OptionalStream extends EntryStream {
+  override *bounds(): Task<Bounds> {
+    try {
+      return yield* super.bounds();
+    } catch (error) {
+      if (!(error instanceof MissingFailure)) throw error;
+      return { first: 1, last: 0, holes: 0, isRestored: false };
+    }
+  }
+}
+
+/**
+ * Reads a whole store without modifying it.
+ *
+ * @throws {Unusable} if there is no store; a plain error if the servers don't answer.
+ */
+export async function checkStream(jetStream: JetStream, options: CopyOptions): Promise<Findings> {
+  return (await survey(jetStream, options)).findings;
+}
+
+/** Checks a store that no coordinator is serving, and repairs it if it is damaged. */
+export async function repairStream(
+  jetStream: JetStream,
+  options: CopyOptions,
+): Promise<CheckOutcome> {
+  const { findings, scan } = await survey(jetStream, options);
+  const outcome = checkOutcome(findings);
+  if (outcome.result === "whole" || findings.state === null) return outcome;
+  const unsafe = jetStream.admin.unsafeSettings();
+  if (unsafe !== null) throw new UnusableStoreError(`nothing is repaired, because ${unsafe}`);
+
+  options.signal.throwIfAborted();
+  await jetStream.admin.create();
+  const { reader, salvage } = scan;
+  const history = withDeletions(findings.state.history, findings.lost);
+  const name = crypto.randomUUID();
+  // No process answers pings for this name, so the next coordinator takes over.
+  const leader = {
+    name,
+    address: { host: "127.0.0.1", port: 1 },
+    tdMs: salvage.state.leader?.tdMs ?? 0,
+  };
+  const start = { term: name, leader, time: salvage.state.time, name };
+  const repair = reader.repair({ ...salvage, state: { ...salvage.state, history } }, start);
+  // These few writes aren't interrupted by signals.
+  if (await new ReplicatedStore(jetStream).run(repair)) return { result: "repaired", findings };
+  throw new Error("the stream has changed meanwhile: stop all of its coordinators first");
+}
+
+async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions) {
+  const parts = await jetStream.admin.inspect();
+  if (parts.stream === null && parts.bucket === null) {
+    throw new UnusableStoreError("there is no such store");
+  }
+  jetStream.admin.requireReadable();
+  const store = new ReplicatedStore(jetStream, signal);
+  let scan = await store.run(read());
+  if (scan.reader.isBlank) {
+    throw new UnusableStoreError("the store is empty: no coordinator has used it");
+  }
+  const { messages, gaps } = await store.run(readMessages(scan, onProgress));
+  let findings = buildFindings(scan, gaps, messages);
+  if (checkOutcome(findings).result !== "whole") {
+    // A running coordinator may have pruned those entries or handled their loss in the meantime.
+    scan = await store.run(read());
+    findings = buildFindings(scan, gaps, messages);
+  }
+  const problems = [
+    ...(parts.stream === null ? ["the stream doesn't exist"] : []),
+    ...(parts.bucket === null ? ["the bucket doesn't exist"] : []),
+    jetStream.admin.unsafeSettings() ?? [],
+    ...findings.problems,
+  ].flat();
+  return { findings: { ...findings, problems }, scan };
+}
+
+function* read(): Task<StreamScan> {
+  const stored = yield* attempt("getCheckpoint", {});
+  let answered = stored instanceof StreamFailure ? undefined : stored?.checkpoint?.answered;
+  let answers = 0;
+  let lostAnswers = 0;
+  const onEntry = (entry: Entry) => {
+    const before = entry.answered - entry.answers.length;
+    // The snapshot's writer has already handled the earlier losses.
+    lostAnswers = entry.isSnapshot ? 0 : lostAnswers + Math.max(0, before - (answered ?? before));
+    answers += entry.answers.length;
+    answered = entry.answered;
+  };
+  const limits = { ...REPLICATION_LIMITS, answersKept: 16 };
+  const stream = new OptionalStream({
+    limits,
+    now: () => performance.now(),
+    reportFailure: () => {},
+  });
+  const reader = yield* StoreReader.open(stream, { limits, seed: 0, onEntry });
+  const salvage = reader.salvage();
+  lostAnswers += Math.max(0, salvage.state.answered - (answered ?? Infinity));
+  return { reader, salvage, answers, lostAnswers };
+}
+
+function* readMessages(
+  { reader, salvage: { state } }: StreamScan,
+  onProgress: CopyOptions["onProgress"],
+): Task<{ messages: number; gaps: Deletion[] }> {
+  const gaps: Deletion[] = [];
+  let messages = 0;
+  for (let after = state.prunedUpTo; after < state.lastSeq;) {
+    const result = yield* reader.stream.messagesAfter(after, state);
+    if (result.missing !== null) gaps.push(result.missing);
+    after = result.missing?.last ?? result.messages.at(-1)!.seq;
+    onProgress("checked", messages += result.messages.length);
+  }
+  return { messages, gaps };
+}
+
+function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: number): Findings {
+  const { salvage: { state: checkpoint, loss, problems }, answers, lostAnswers } = scan;
+  const state = toStoreState(checkpoint);
+  // The operator may delete messages that every member has.
+  const acknowledged = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));
+  const firstNeeded = Math.max(state.prunedUpTo, loss?.membersAfter ?? acknowledged) + 1;
+  const lost = gaps
+    .filter(({ last }) => last >= firstNeeded)
+    .flatMap(({ first, last }) =>
+      unrecorded({ first: Math.max(first, firstNeeded), last }, state.history)
+    )
+    .map((range): LostData => ({ what: "messages", ...range }));
+  if (loss !== null) lost.push({ what: "end", after: loss.after, upTo: loss.upTo });
+  if (loss?.membersAfter !== undefined) lost.push(UNKNOWN_MEMBERS);
+  if (lostAnswers > 0 && problems.length > 0) lost.push({ what: "answers", count: lostAnswers });
+  if (state.store === "") lost.push({ what: "name" });
+  const isAnyLeft = state.store !== "" || state.members.length + messages > 0;
+  return { problems, lost, state: isAnyLeft ? state : null, messages, answers };
+}
+
+function toStoreState(checkpoint: Checkpoint): StoreState {
+  const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
+  return { store, history, lastSeq, lastAt, prunedUpTo, members };
+}

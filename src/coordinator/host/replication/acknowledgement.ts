@@ -1,0 +1,214 @@
+/**
+ * Determines the durability of a JetStream acknowledgement.
+ *
+ * An acknowledged write is on disk only if every server that has the stream runs with
+ * `sync_interval: always`. Clients can't see that setting, but a server's monitoring endpoint shows
+ * it: `/varz` has `jetstream.config.sync_always` from 2.10 on, when the setting was added.
+ */
+
+import type { StreamInfo } from "@nats-io/jetstream";
+import type { ServerInfo } from "@nats-io/transport-node";
+import { type Address, formatAddress } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Acknowledgement, ServerView } from "../../../persistent/wire/persistent_messages.ts";
+import type { JetStream } from "./jet_stream.ts";
+import type { FreeSpace } from "./server_quota.ts";
+
+const MONITOR_TIMEOUT_MS: Millis = 1000;
+
+/** Space to leave free on each server, for other clients' writes since the last query. */
+const MARGIN_BYTES = 64 * 1024;
+
+/**
+ * A server counts as away after this much silence. The stream's leader hears from the others every
+ * second.
+ */
+const AWAY_NANOSECONDS = 3e9;
+
+/** The part of `/varz` that is used here. */
+interface Varz {
+  readonly server_name?: string;
+  readonly version?: string;
+  readonly cluster?: { readonly name?: string };
+  /** The number of other servers that this one has routes to. */
+  readonly remotes?: number;
+  readonly jetstream?: {
+    readonly config?: { readonly sync_always?: boolean; readonly max_storage?: number };
+    readonly stats?: { readonly storage?: number };
+    /** The number of servers with JetStream, including absent ones and those of other clusters. */
+    readonly meta?: { readonly cluster_size?: number };
+  };
+}
+
+interface SyncSetting {
+  readonly version: string;
+  readonly syncs: boolean;
+}
+
+/**
+ * Queries the servers. Nothing is cached, since a server may restart with a different
+ * configuration. A server that is away confirms no writes, so its setting doesn't matter.
+ *
+ * @param monitors The candidate addresses of the monitoring endpoints.
+ * @throws {Unusable | Error} with a one-line message if the servers can't report which of them have
+ * the stream.
+ */
+export async function findAcknowledgement(
+  jetStream: JetStream,
+  monitors: readonly Address[],
+): Promise<Acknowledgement> {
+  const { server } = jetStream;
+  const [info, answers] = await Promise.all([
+    jetStream.describe(),
+    queryMonitors(server, monitors),
+  ]);
+  if (info === null) throw new Error("the stream has been deleted");
+  if (server === undefined || server.cluster && !info.cluster?.leader) {
+    throw new Error("the servers haven't elected a leader for the stream");
+  }
+  return determineDurability(streamServers(info, server.server_name), server, answers, monitors);
+}
+
+/**
+ * Predicts the durability for a stream that doesn't exist yet. It may be placed on any server of
+ * the cluster, so the result is `disk` only if all running JetStream servers sync.
+ *
+ * @throws {Error} with a one-line message if too few servers are running for the stream.
+ */
+export async function predictAcknowledgement(
+  jetStream: JetStream,
+  monitors: readonly Address[],
+): Promise<Acknowledgement> {
+  const { server, admin: { newReplicas } } = jetStream;
+  if (server === undefined) throw new Error("the connection to a server has ended");
+  const answers = await queryMonitors(server, monitors);
+  const all = [...answers.values()];
+  const names = new Set(server.jetstream ? [server.server_name] : []);
+  for (const [name, { jetstream }] of answers) {
+    if (server.cluster && jetstream?.config !== undefined) names.add(name);
+  }
+  const running = Math.max(0, ...all.map(({ remotes = 0 }) => remotes + 1));
+  const withJetStream = Math.max(0, ...all.map((one) => one.jetstream?.meta?.cluster_size ?? 0));
+  const unseen = running - new Set([...answers.keys(), ...names]).size;
+  if (unseen > 0 && withJetStream > names.size || names.size === 0) names.add("another server");
+  else if (all.length > 0 && names.size < newReplicas) {
+    throw new Error(`the stream needs ${newReplicas} servers with JetStream, and fewer run`);
+  }
+  const holders = [...names].map((name) => ({ name, state: "follower" } as const));
+  return determineDurability(holders, server, answers, monitors);
+}
+
+/** @param answers The monitoring data by server name. */
+function determineDurability(
+  holders: readonly Omit<ServerView, "syncs">[],
+  server: ServerInfo,
+  answers: ReadonlyMap<string, Varz>,
+  monitors: readonly Address[],
+): Acknowledgement {
+  const known = new Map<string, SyncSetting>();
+  if (server.jetstream && !canSync(server.version)) {
+    known.set(server.server_name, { ...server, syncs: false });
+  }
+  for (const [name, { version = "", jetstream }] of answers) {
+    // A server that has disabled JetStream confirms no writes, and soon counts as away.
+    if (jetstream?.config === undefined) continue;
+    known.set(name, { version, syncs: jetstream.config.sync_always === true });
+  }
+  const servers = holders.map((holder) => ({
+    ...holder,
+    syncs: known.get(holder.name)?.syncs ?? null,
+  }));
+  // A running server that is cut off from the stream's leader may start confirming writes again at
+  // any time.
+  const { name } = servers.find(({ syncs }) => syncs === false) ??
+    servers.find(({ state, syncs }) => state !== "away" && syncs === null) ?? {};
+  if (name === undefined) return { means: "disk", servers };
+  return { means: "majority", servers, why: whyNotOnDisk(name, known.get(name), monitors) };
+}
+
+function whyNotOnDisk(
+  name: string,
+  known: SyncSetting | undefined,
+  monitors: readonly Address[],
+): string {
+  if (known === undefined) {
+    const tried = monitors.map(formatAddress).join(", ");
+    return `whether ${name} syncs is unknown: its monitoring endpoint isn't at ${tried}`;
+  }
+  return canSync(known.version)
+    ? `${name} runs without sync_interval: always`
+    : `${name} is NATS ${known.version}, and only 2.10 and later have sync_interval: always`;
+}
+
+/** Whether the real durability may be higher than the known one. */
+export function isUncertain({ means, servers = [] }: Acknowledgement): boolean {
+  return means !== "disk" && servers.every(({ syncs }) => syncs !== false);
+}
+
+/** Returns the servers that have the stream, sorted by name. */
+function streamServers(
+  { cluster }: StreamInfo,
+  connectedName: string,
+): Omit<ServerView, "syncs">[] {
+  const others = (cluster?.replicas ?? []).map(({ name, current, offline, active }) => {
+    // In an idle stream, a server that has exited stays `current`. One that was never heard from
+    // has no `active` time.
+    const isAway = offline || active > AWAY_NANOSECONDS || !active && !current;
+    return { name, state: isAway ? "away" : "follower" } as const;
+  });
+  return [{ name: cluster?.leader || connectedName, state: "leader" } as const, ...others]
+    .sort((one, other) => one.name < other.name ? -1 : 1);
+}
+
+function canSync(version: string): boolean {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  return major > 2 || minor >= 10;
+}
+
+/** Returns the space left below the limits that `server_quota.ts` describes. */
+export async function findFreeSpace(
+  jetStream: JetStream,
+  monitors: readonly Address[],
+): Promise<FreeSpace> {
+  const { leader = "", replicas = [] } = (await jetStream.describe())?.cluster ?? {};
+  if (replicas.length === 0) {
+    const bytes = await jetStream.admin.accountFreeBytes();
+    return { bytes, refusal: "resource limits exceeded for account" };
+  }
+  const answers = await queryMonitors(jetStream.server, monitors);
+  const free = [leader, ...replicas.map(({ name }) => name)].map((name) => {
+    const { config, stats } = answers.get(name)?.jetstream ?? {};
+    return (config?.max_storage || Infinity) - (stats?.storage ?? 0);
+  });
+  return { bytes: Math.min(...free) - MARGIN_BYTES, refusal: "insufficient resources" };
+}
+
+/** Returns the monitoring data of the servers in the cluster of `server`, by name. */
+async function queryMonitors(
+  server: ServerInfo | undefined,
+  monitors: readonly Address[],
+): Promise<Map<string, Varz>> {
+  const answers = new Map<string, Varz>();
+  for (const varz of await Promise.all(monitors.map(queryMonitor))) {
+    const isOwn = (varz?.cluster?.name ?? "") === (server?.cluster ?? "");
+    if (varz?.server_name !== undefined && isOwn) answers.set(varz.server_name, varz);
+  }
+  return answers;
+}
+
+/** Returns null if there is no such endpoint. Bypasses any proxy in the environment. */
+async function queryMonitor(address: Address): Promise<Varz | null> {
+  using client = Deno.createHttpClient({
+    proxy: { transport: "tcp", hostname: address.host, port: address.port },
+  });
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), MONITOR_TIMEOUT_MS);
+  try {
+    const url = `http://${formatAddress(address)}/varz`;
+    return await (await fetch(url, { client, signal: timeout.signal, redirect: "error" })).json();
+  } catch {
+    return null;
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,422 @@
+/**
+ * A replicated store on NATS JetStream: a stream for the entries, a key-value bucket for the
+ * checkpoints, and plain requests between coordinators. docs/replicated.md lists the guarantees
+ * that it relies on.
+ */
+
+import {
+  jetstream,
+  JetStreamApiCodes,
+  type JetStreamClient,
+  type JetStreamManager,
+  jetstreamManager,
+  type StoredMsg,
+  type StreamInfo,
+} from "@nats-io/jetstream";
+import { type KV, Kvm } from "@nats-io/kv";
+import { errors, type NatsConnection } from "@nats-io/transport-node";
+import type { Millis } from "../../../base/process.ts";
+import type { Checkpoint, Entry, Pong } from "../../../persistent/protocol/replication/entries.ts";
+import {
+  type Bounds,
+  type Call,
+  type CheckpointKey,
+  FullFailure,
+  MissingFailure,
+  type StoredCheckpoint,
+  StreamFailure,
+  type Unreadable,
+} from "../../../persistent/protocol/replication/tasks.ts";
+import {
+  decodeCheckpoint,
+  decodeEntry,
+  decodePong,
+  encodeEntry,
+  encodePlain,
+} from "../../../persistent/wire/stored_data.ts";
+import { NatsLink, type NatsLocation } from "./nats_connection.ts";
+import { apiErrorCode, describeNatsError, isFull, UnusableStoreError } from "./nats_errors.ts";
+import { requireSubscribing } from "./nats_permissions.ts";
+import { ServerQuota } from "./server_quota.ts";
+import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
+import { entrySubject } from "./stream_config.ts";
+
+/** Every entry is published with this header, so a message without it is from another program. */
+const INDEX_HEADER = "Nats-Expected-Last-Sequence";
+
+/** The timeout of a call. A ping doesn't wait for a disk, and gets half of it. */
+const CALL_TIMEOUT_MS: Millis = 2000;
+
+/**
+ * The errors for a stream that doesn't end at the expected index. Since 2.12, the second occurs
+ * while another append is in flight.
+ */
+const CONFLICTS: readonly number[] = [
+  JetStreamApiCodes.StreamWrongLastSequence,
+  JetStreamApiCodes.StreamWrongLastSequenceUnknown,
+];
+
+/** The calls that change the store. */
+const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "delete", "putCheckpoint"]);
+
+/** A connection to the servers, which fails over to another server when its own fails. */
+export class JetStream {
+  readonly admin: StreamAdmin;
+  readonly quota = new ServerQuota();
+  /** Called whenever {@linkcode problem} may have changed. */
+  onProblem: () => void = () => {};
+  readonly #location: NatsLocation;
+  readonly #link: NatsLink;
+  readonly #connection: NatsConnection;
+  readonly #client: JetStreamClient;
+  readonly #manager: JetStreamManager;
+  readonly #bucket: KV;
+  readonly #subject: string;
+  /**
+   * The latest term that this coordinator started, and the term at the time the stream was last
+   * deleted.
+   */
+  #term: string | null = null;
+  #fencedTerm: string | null = null;
+  /**
+   * How far the server's count is ahead of the stream's last sequence number. NATS 2.10.27 also
+   * counts publications that an account's limit refused.
+   */
+  #skew = 0;
+  /** Functions that cancel the calls in flight. */
+  readonly #cancels = new Set<(outcome: StreamFailure) => void>();
+
+  readonly #forbidden = Promise.withResolvers<never>();
+
+  /**
+   * Connects to any of the servers.
+   *
+   * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
+   */
+  static async connect(location: NatsLocation): Promise<JetStream> {
+    const link = await NatsLink.open(location);
+    const { connection } = link;
+    const options = { timeout: CALL_TIMEOUT_MS, checkAPI: false };
+    const client = jetstream(connection, options);
+    const manager = await jetstreamManager(connection, options);
+    const bucket = await new Kvm(client).open(location.name, { allow_direct: false });
+    return new JetStream(location, link, client, manager, bucket);
+  }
+
+  private constructor(
+    location: NatsLocation,
+    link: NatsLink,
+    client: JetStreamClient,
+    manager: JetStreamManager,
+    bucket: KV,
+  ) {
+    this.#location = location;
+    this.#link = link;
+    this.#connection = link.connection;
+    this.#client = client;
+    this.#manager = manager;
+    this.#bucket = bucket;
+    link.onChange = () => this.onProblem();
+    this.admin = new StreamAdmin(
+      location,
+      link.connection,
+      client,
+      manager,
+      () => this.onProblem(),
+    );
+    this.#subject = entrySubject(location.name);
+    this.#forbidden.promise.catch(() => {}); // The caller may never await it.
+    this.#connection.subscribe(`$JS.EVENT.ADVISORY.STREAM.DELETED.${location.name}`, {
+      callback: (error) => {
+        if (error === null) this.#fencedTerm = this.#term;
+      },
+    });
+    void this.#watchConnection();
+  }
+
+  /** Rejects if the login turns out to be missing a permission. */
+  get forbidden(): Promise<never> {
+    return this.#forbidden.promise;
+  }
+
+  /**
+   * A problem that blocks writes until an operator fixes it, such as an unsafe stream setting or a
+   * refused login. Otherwise null.
+   */
+  get problem(): string | null {
+    return this.#link.problem ?? this.admin.unsafeSettings();
+  }
+
+  /** Whether the connection is encrypted. */
+  get isEncrypted(): boolean {
+    const { tls_required, tls_available } = this.#connection.info ?? {};
+    return Boolean(tls_required || tls_available);
+  }
+
+  /** The connected server's information, or undefined while disconnected. */
+  get server() {
+    return this.#connection.info;
+  }
+
+  /**
+   * Returns the stream's information, or null if it doesn't exist. See {@linkcode
+   * StreamAdmin.inspect}.
+   */
+  async describe(): Promise<StreamInfo | null> {
+    return (await this.admin.inspect()).stream;
+  }
+
+  /** See {@linkcode StreamAdmin.create}. */
+  create(): Promise<void> {
+    return this.admin.create();
+  }
+
+  /** See {@linkcode StreamAdmin.destroy}. */
+  destroy(): Promise<void> {
+    return this.admin.destroy();
+  }
+
+  /** @throws {Unusable} if the login doesn't have the permission for {@linkcode answerPings}. */
+  requirePingAccess(): Promise<void> {
+    return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
+  }
+
+  /** Sets a key of the bucket unconditionally, even if the stream's settings are unsafe.
+   *
+   * @throws {StreamFailure} */
+  async overwriteCheckpoint(key: CheckpointKey, checkpoint: Checkpoint): Promise<void> {
+    try {
+      await this.#bucket.put(key, encodePlain(checkpoint));
+    } catch (error) {
+      throw this.#toFailure({ type: "putCheckpoint" }, error);
+    }
+  }
+
+  /** Answers pings for the coordinator with this name. */
+  answerPings(name: string, pong: () => Pong): void {
+    this.#connection.subscribe(this.#pingSubject(name), {
+      callback: (error, ping) => void (error === null && ping.respond(encodePlain(pong()))),
+    });
+  }
+
+  /** Makes a call. Resolves with its outcome, or with a {@linkcode StreamFailure}. */
+  perform(call: Call): Promise<unknown> {
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    const timer = call.type === "pause" ? setTimeout(() => end(null), call.ms) : undefined;
+    const end = (outcome: unknown) => {
+      clearTimeout(timer);
+      this.#cancels.delete(end);
+      resolve(outcome);
+    };
+    this.#cancels.add(end);
+    if (call.type === "pause") return promise.then(() => null);
+    (WRITES.has(call.type) ? this.#write(call) : this.#execute(call)).then(end, (error) => {
+      const isConflict = CONFLICTS.includes(apiErrorCode(error)!);
+      end(isConflict ? false : this.#toFailure(call, error));
+    });
+    return promise;
+  }
+
+  #toFailure({ type }: Pick<Call, "type">, error: unknown): StreamFailure {
+    if (error instanceof StreamFailure) return error;
+    if (apiErrorCode(error) === JetStreamApiCodes.StreamNotFound) {
+      const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
+      return new MissingFailure(`the ${part} ${this.#location.name} has been deleted`);
+    }
+    if (isFull(error)) return new FullFailure(describeNatsError(error));
+    return new StreamFailure(this.#link.problem ?? describeNatsError(error));
+  }
+
+  /** Cancels all calls and closes the connection. */
+  async close(): Promise<void> {
+    this.#cancelAll("this coordinator is stopping");
+    await this.#link.close();
+  }
+
+  /**
+   * Checks the settings before the write, so that nothing goes into an unsafe store, and after it,
+   * so that no write is confirmed that raced with a change.
+   */
+  async #write(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
+    if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
+    const outcome = await this.#execute(call);
+    if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
+    return outcome;
+  }
+
+  async #requireNoProblem(): Promise<void> {
+    await this.admin.refresh();
+    if (this.problem !== null) throw new Error(this.problem);
+  }
+
+  async #execute(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
+    const { name } = this.#location;
+    switch (call.type) {
+      case "append":
+        return await this.#append(call.entry, call.needsPrevious ?? false);
+      case "get": {
+        this.admin.requireReadable();
+        const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
+        // A mirror may answer too, with data that this stream had before it was deleted.
+        return stored?.header.last("Nats-Stream") === name ? toEntry(stored) : null;
+      }
+      case "locate": {
+        const query = { seq: call.index, next_by_subj: this.#subject };
+        return (await this.#manager.streams.getMessage(name, query))?.seq ?? null;
+      }
+      case "bounds":
+        return toBounds(await this.#manager.streams.info(name));
+      case "purge":
+        // Below 2, older servers delete everything.
+        if (call.before > 1) await this.#manager.streams.purge(name, { seq: call.before });
+        return null;
+      case "delete":
+        await this.#manager.streams.deleteMessage(name, call.index, false).catch((error) => {
+          if (!/not found|no message found|deleted message|EOF/.test(error.message)) throw error;
+        });
+        return null;
+      case "getCheckpoint": {
+        const stored = await this.#readKey(call.key ?? "checkpoint");
+        return stored.checkpoint === undefined ? null : stored;
+      }
+      case "putCheckpoint": {
+        const { key = "checkpoint", checkpoint, revision } = call;
+        const stored = revision === 0 ? await this.#readKey(key) : { revision };
+        if (stored.checkpoint !== undefined) return false;
+        const data = encodePlain(checkpoint);
+        if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
+        await this.#bucket.put(key, data, { previousSeq: stored.revision ?? 0 });
+        return true;
+      }
+      case "create":
+        await this.admin.create();
+        return null;
+      case "ping":
+        return await this.#ping(call.name);
+    }
+  }
+
+  async #append(entry: Entry, needsPrevious: boolean): Promise<boolean> {
+    const data = encodeEntry(entry);
+    const last = entry.index - 1;
+    if (this.admin.mayTakeSpareEntry(entry.index) && isRefusable(entry)) {
+      await this.admin.refuseSpareEntry(entry.index);
+    }
+    if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
+    if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
+    if (entry.leader !== null) this.#term = entry.term;
+    this.#refuseFenced(entry);
+    // Don't set Nats-Msg-Id: 2.10 reports a retry as a duplicate while the first attempt is only
+    // proposed. A purge keeps the stream's last sequence number, but not the subject's.
+    const publish = (lastSequence: number) =>
+      this.#client.publish(this.#subject, data, {
+        expect: needsPrevious ? { lastSequence, lastSubjectSequence: last } : { lastSequence },
+      });
+    const expected = needsPrevious ? last + this.#skew : last;
+    let seq: number;
+    try {
+      ({ seq } = await publish(expected));
+    } catch (error) {
+      const counted = Number(/wrong last sequence: (\d+)/.exec((error as Error).message)?.[1]);
+      if (!(counted >= last) || counted === expected || !await this.#endsAt(last)) throw error;
+      this.#skew = counted - last;
+      ({ seq } = await publish(counted));
+    }
+    this.#refuseFenced(entry);
+    return seq === entry.index;
+  }
+
+  /** Whether the stream has a single replica that ends at this index. */
+  async #endsAt(index: number): Promise<boolean> {
+    const { config, state } = await this.#manager.streams.info(this.#location.name);
+    return config.num_replicas === 1 && state.last_seq === index;
+  }
+
+  /**
+   * A term ends when its stream is deleted, because a restored stream may end exactly where a
+   * deposed leader expects.
+   */
+  #refuseFenced({ term }: Entry): void {
+    if (term !== this.#fencedTerm) return;
+    throw new MissingFailure(`the stream ${this.#location.name} has been deleted`);
+  }
+
+  /** A key that was deleted or overwritten has a revision but no checkpoint. */
+  async #readKey(key: CheckpointKey): Promise<Partial<StoredCheckpoint>> {
+    const stored = await this.#bucket.get(key);
+    if (stored === null) return {};
+    const { value, revision } = stored;
+    try {
+      return { checkpoint: decodeCheckpoint(new Uint8Array(value)), revision };
+    } catch {
+      return { revision };
+    }
+  }
+
+  async #ping(name: string): Promise<Pong | null> {
+    try {
+      const options = { timeout: CALL_TIMEOUT_MS / 2 };
+      const { data } = await this.#connection.request(this.#pingSubject(name), undefined, options);
+      return decodeCopy("a coordinator's answer", decodePong, data);
+    } catch (error) {
+      if (error instanceof errors.RequestError && error.isNoResponders()) return null;
+      throw error;
+    }
+  }
+
+  #pingSubject(name: string): string {
+    return `mpcomm.${this.#location.name}.coordinators.${name}`;
+  }
+
+  /** Cancels pending calls on a disconnect, because their replies will never arrive. */
+  async #watchConnection(): Promise<void> {
+    for await (const status of this.#connection.status()) {
+      if (status.type === "disconnect") this.#cancelAll("the connection to a server has ended");
+      // Advisories are lost while disconnected.
+      if (status.type === "reconnect") this.admin.markStale("stream");
+      if (status.type === "error" && status.error instanceof errors.PermissionViolationError) {
+        if (isOptionalSubject(status.error.subject)) continue;
+        this.#forbidden.reject(new UnusableStoreError(describeNatsError(status.error)));
+      }
+    }
+  }
+
+  #cancelAll(reason: string): void {
+    for (const cancel of [...this.#cancels]) cancel(new StreamFailure(reason));
+  }
+}
+
+/** Whether a full store can do without this entry, and still let members catch up or leave. */
+function isRefusable({ isSnapshot, messages, padding }: Entry): boolean {
+  return !isSnapshot && (messages.length > 0 || padding !== undefined);
+}
+
+function toEntry({ seq, data, header }: StoredMsg): Entry | Unreadable {
+  try {
+    const entry = decodeEntry(new Uint8Array(data));
+    if (entry.index === seq) return entry;
+  } catch {
+    // The header shows whether it ever was an entry.
+  }
+  return header.has(INDEX_HEADER) ? "damaged" : "foreign";
+}
+
+function toBounds({ created, state }: StreamInfo): Bounds {
+  const { first_seq: first, last_seq: last, messages } = state;
+  return {
+    first,
+    last,
+    holes: messages === 0 ? 0 : last - first + 1 - messages,
+    // The server that restores a stream keeps its original date. Its replicas date it to the restore.
+    isRestored: messages > 0 && Date.parse(created) > Date.parse(state.last_ts),
+  };
+}
+
+/** Decodes a copy, because the library may reuse its buffers. */
+function decodeCopy<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T {
+  try {
+    return decode(new Uint8Array(bytes));
+  } catch {
+    throw new Error(`${what} is damaged, or was written by another program`);
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Tests a login's permissions before a store is deleted or created. NATS has no way to list them,
+ * so each test is a request that the servers reject after checking the permission.
+ */
+
+import { headers, type NatsConnection } from "@nats-io/transport-node";
+import { waitAtMost } from "../../../os/pause.ts";
+import { TransientError } from "../../../os/transient_error.ts";
+import type { Millis } from "../../../base/process.ts";
+import { describeNatsError, findPermissionError, UnusableStoreError } from "./nats_errors.ts";
+import { entrySubject, PARTS, streamName } from "./stream_config.ts";
+
+/** How long to wait for rejections after the connected server has checked the permissions. */
+const REPLY_WAIT_MS: Millis = 500;
+
+/**
+ * Long, because a request that has timed out no longer gets the permission error. A connection to a
+ * silent server closes well before this.
+ */
+const REQUEST_TIMEOUT_MS: Millis = 30_000;
+
+/** @throws {Unusable} if the login may not create and write a group's store. */
+export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
+  await requirePublishing(connection, [
+    ...PARTS.map((part) => `$JS.API.STREAM.CREATE.${streamName(group, part)}`),
+    entrySubject(group),
+    `$KV.${group}.checkpoint`,
+    `$KV.${group}.latest`,
+  ]);
+}
+
+/** @throws {Unusable} if the login may not delete both parts of a group's store. */
+export async function requireDeleteAccess(
+  connection: NatsConnection,
+  group: string,
+): Promise<void> {
+  const subjects = PARTS.map((part) => `$JS.API.STREAM.DELETE.${streamName(group, part)}`);
+  await requirePublishing(connection, subjects);
+}
+
+/** @throws {Unusable} if the login may not subscribe to the subject. */
+export async function requireSubscribing(
+  connection: NatsConnection,
+  subject: string,
+): Promise<void> {
+  const failures: unknown[] = [];
+  const subscription = connection.subscribe(subject, {
+    callback: (error) => void (error !== null && failures.push(error)),
+  });
+  await connection.flush();
+  subscription.unsubscribe();
+  throwIfForbidden(failures);
+}
+
+/** The API rejects a body that isn't JSON, and a stream rejects a message that expects another stream. */
+async function requirePublishing(
+  connection: NatsConnection,
+  subjects: readonly string[],
+): Promise<void> {
+  const options = { headers: headers(), timeout: REQUEST_TIMEOUT_MS };
+  options.headers.set("Nats-Expected-Stream", "no such stream");
+  const failures: unknown[] = [];
+  const replies = Promise.all(
+    subjects.map((subject) =>
+      connection.request(subject, "permission test", options).catch((error) => failures.push(error))
+    ),
+  );
+  await connection.flush();
+  await waitAtMost(REPLY_WAIT_MS, replies);
+  throwIfForbidden(failures);
+}
+
+function throwIfForbidden(failures: readonly unknown[]): void {
+  const refusal = failures.find(findPermissionError);
+  if (refusal === undefined) return;
+  throw new UnusableStoreError(describeNatsError(refusal), {
+    cause: new TransientError("The servers can reload their permissions"),
+  });
+}

@@ -1,0 +1,486 @@
+/**
+ * Creates, inspects and deletes the stream and the bucket of a replicated store, and tracks whether
+ * their settings are safe.
+ */
+
+import {
+  DiscardPolicy,
+  type JetStreamAccountStats,
+  JetStreamApiCodes,
+  JetStreamApiError,
+  type JetStreamClient,
+  type JetStreamManager,
+  type JetStreamUsageAccountLimits,
+  RetentionPolicy,
+  StorageType,
+  type StreamInfo,
+} from "@nats-io/jetstream";
+import { Kvm } from "@nats-io/kv";
+import type { NatsConnection } from "@nats-io/transport-node";
+import { pause } from "../../../os/pause.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { NatsLocation } from "./nats_connection.ts";
+import {
+  apiErrorCode,
+  describeNatsError,
+  findPermissionError,
+  isAccountWithoutJetStream,
+  UnusableStoreError,
+} from "./nats_errors.ts";
+import { requireDeleteAccess, requireWriteAccess } from "./nats_permissions.ts";
+import {
+  DESCRIPTION,
+  entrySubject,
+  type Part,
+  PARTS,
+  spareEntries,
+  streamName,
+  whyForeign,
+  whyUnsafe,
+} from "./stream_config.ts";
+
+/** The servers' information about each part, or null for one that doesn't exist. */
+export type Parts = Readonly<Record<Part, StreamInfo | null>>;
+
+/** The servers announce changes of a stream on `ADVISORIES.ACTION.STREAM`. */
+const ADVISORIES = "$JS.EVENT.ADVISORY.STREAM";
+
+/** The suffix of a temporary stream's name. No group can have such a name. */
+const TEMP_STREAM_SUFFIX = "=trial";
+
+/** A server that is shutting down briefly reports that no account has JetStream. */
+const SHUTDOWN_MS: Millis = 500;
+
+/** An upper bound on a server's overhead per entry: its subject, its headers, and 34 bytes. */
+const RECORD_OVERHEAD_BYTES = 256;
+
+/** JetStream's error for an account that has reached its maximum number of streams. */
+const TOO_MANY_STREAMS = 10027;
+
+/** Whether a store works without the permission for this subject. */
+export function isOptionalSubject(subject: string): boolean {
+  return subject.startsWith(ADVISORIES) || subject.endsWith(TEMP_STREAM_SUFFIX) ||
+    ["$JS.API.INFO", "$JS.API.STREAM.NAMES", "$JS.API.STREAM.LIST"].includes(subject);
+}
+
+/**
+ * The administrative calls for one group's store. Unless documented otherwise, they throw an error
+ * with a one-line message: an {@linkcode Unusable}, or a plain `Error` after which a retry may
+ * succeed.
+ */
+export class StreamAdmin {
+  readonly #location: NatsLocation;
+  readonly #connection: NatsConnection;
+  readonly #client: JetStreamClient;
+  readonly #manager: JetStreamManager;
+  readonly #onChecked: () => void;
+  /** The latest information about each part. */
+  readonly #known: Record<Part, StreamInfo | null> = { stream: null, bucket: null };
+  /**
+   * The parts whose settings may have changed since they were fetched, each with a token that is
+   * replaced on every change. Only the response to a request made after the change clears a part.
+   */
+  readonly #stale = new Map<Part, symbol>(PARTS.map((part) => [part, Symbol()]));
+  #unsafe: string | null = null;
+  /** Whether a part of this store has been seen, even if it has since been deleted. */
+  #hasExisted = false;
+
+  /** @param onChecked Called whenever {@linkcode unsafeSettings} may have changed. */
+  constructor(
+    location: NatsLocation,
+    connection: NatsConnection,
+    client: JetStreamClient,
+    manager: JetStreamManager,
+    onChecked: () => void,
+  ) {
+    this.#location = location;
+    this.#connection = connection;
+    this.#client = client;
+    this.#manager = manager;
+    this.#onChecked = onChecked;
+    for (const part of PARTS) this.#subscribeToAdvisories(part);
+  }
+
+  /** Returns why writing is unsafe according to the latest information, or null if it is safe. */
+  unsafeSettings(): string | null {
+    return this.#unsafe;
+  }
+
+  /** Whether a change has been announced that hasn't been checked yet. */
+  get isStale(): boolean {
+    return this.#stale.size > 0;
+  }
+
+  /** Records that a part's settings may have changed. */
+  markStale(part: Part): void {
+    this.#stale.set(part, Symbol());
+  }
+
+  /** Checks the parts that may have changed. */
+  async refresh(): Promise<void> {
+    while (this.isStale) await Promise.all([...this.#stale.keys()].map((one) => this.#info(one)));
+  }
+
+  /** @throws {Error} if the stream is known to refuse direct reads. */
+  requireReadable(): void {
+    if (this.#known.stream?.config.allow_direct === false) throw new Error(this.#check("stream")!);
+  }
+
+  /**
+   * Whether an append needs {@linkcode refuseOverflow}. Before 2.10.5, a server ignores a record's
+   * overhead when it checks `max_bytes`, and then drops the oldest entry despite `discard: new`.
+   */
+  get mayOverflow(): boolean {
+    return (this.#known.stream?.config.max_bytes ?? 0) > 0 &&
+      /^2\.(?:\d\.|10\.[0-4]\b)/.test(this.#connection.info?.version ?? "");
+  }
+
+  /** @throws {Error} as a later server would, if this is the next entry and doesn't fit. */
+  async refuseOverflow(index: number, entryBytes: number): Promise<void> {
+    const { config, state } = await this.#manager.streams.info(this.#location.name);
+    const isFull = config.max_bytes > 0 &&
+      state.bytes + entryBytes + RECORD_OVERHEAD_BYTES >= config.max_bytes;
+    if (!isFull || state.last_seq !== index - 1) return;
+    throw new JetStreamApiError({
+      code: 503,
+      err_code: 10077,
+      description: "maximum bytes exceeded",
+    });
+  }
+
+  /** Whether an entry with messages or padding needs {@linkcode refuseSpareEntry}. */
+  mayTakeSpareEntry(index: number): boolean {
+    return this.#known.stream !== null && takesSpareEntry(this.#known.stream, index);
+  }
+
+  /** @throws {Error} as a server does at `max_msgs`, if this is the next entry and only spare ones are
+   * left. */
+  async refuseSpareEntry(index: number): Promise<void> {
+    const info = await this.#info("stream");
+    if (info?.state.last_seq === index - 1 && takesSpareEntry(info, index)) {
+      throw new Error("maximum messages exceeded");
+    }
+  }
+
+  /**
+   * Returns how much more the account may store in a stream with this many replicas, or Infinity if
+   * that is unknown.
+   */
+  async accountFreeBytes(replicas = 1): Promise<number> {
+    const account = await ifPermitted(() => this.#manager.getAccountInfo());
+    if (account === null) return Infinity;
+    const tier = findTier(account, replicas);
+    const { limits, storage } = tier ?? account;
+    if (limits.max_storage <= 0) return Infinity;
+    // The usage counts every replica. So does the limit, unless it is that of a tier.
+    return limits.max_storage / (tier === undefined ? replicas : 1) - storage / replicas;
+  }
+
+  /**
+   * Fetches both parts, and refuses any that doesn't belong to this group. Their settings may be
+   * unsafe.
+   */
+  async inspect(): Promise<Parts> {
+    const [stream, bucket] = await Promise.all([this.#info("stream"), this.#info("bucket")]);
+    const parts: Parts = { stream, bucket };
+    for (const part of PARTS) {
+      const reason = parts[part] &&
+        whyForeign(this.#location.name, part, { ...parts[part].config });
+      if (reason !== null) throw new UnusableStoreError(reason);
+    }
+    this.#hasExisted ||= stream !== null || bucket !== null;
+    return parts;
+  }
+
+  /**
+   * The number of replicas for a new stream: three in a cluster, or five if that many servers are
+   * configured.
+   */
+  get newReplicas(): number {
+    return !this.#connection.info?.cluster ? 1 : this.#location.servers.length < 5 ? 3 : 5;
+  }
+
+  /**
+   * Creates the missing parts. They have no age or size limits, since only the td rule may drop
+   * messages.
+   */
+  async create(): Promise<void> {
+    const { name } = this.#location;
+    const { stream, bucket } = await this.inspect();
+    if (stream !== null && bucket !== null) return;
+    if (!this.#hasExisted) {
+      await this.#refuseSimilarNames();
+      await requireWriteAccess(this.#connection, name);
+    }
+    const replicas = stream?.config.num_replicas ?? this.newReplicas;
+    await this.#refuseAccountLimits(replicas, stream === null && bucket === null);
+    try {
+      if (stream === null) {
+        await this.#manager.streams.add({
+          name,
+          description: DESCRIPTION,
+          subjects: [entrySubject(name)],
+          num_replicas: replicas,
+          storage: StorageType.File,
+          retention: RetentionPolicy.Limits,
+          discard: DiscardPolicy.New,
+          allow_direct: true,
+        });
+      }
+      await this.#createBucket(replicas);
+    } catch (error) {
+      throw toAdminError(error, `the stream can't be made on ${replicas} servers: `);
+    }
+    // The client accepts any stream with the bucket's name as the bucket, even one that was created
+    // concurrently.
+    await this.inspect();
+  }
+
+  /** Does nothing if the bucket exists. */
+  async #createBucket(replicas: number): Promise<void> {
+    const options = { description: DESCRIPTION, replicas, history: 1, allow_direct: false };
+    await new Kvm(this.#client).create(this.#location.name, options);
+  }
+
+  /**
+   * Checks that the stream can be replaced, and ensures that there is a suitable bucket for the new
+   * one. An existing bucket is kept unless its settings would be unsafe. The stream isn't changed.
+   *
+   * @param bytes The size of the new stream.
+   */
+  async prepareNewStream(bytes: number): Promise<void> {
+    const { name } = this.#location;
+    const { stream, bucket } = await this.inspect();
+    const isNew = stream === null && bucket === null;
+    const replicas = this.newReplicas;
+    if (!this.#hasExisted) await this.#refuseSimilarNames();
+    await requireWriteAccess(this.#connection, name);
+    if (!isNew) await requireDeleteAccess(this.#connection, name);
+    await this.#refuseAccountLimits(replicas, isNew);
+    await this.#requireSpace(bytes, stream);
+    if (bucket !== null) {
+      if (whyUnsafe(name, "bucket", { ...bucket.config }, replicas) === null) return;
+      await this.#delete(streamName(name, "bucket"));
+    }
+    await this.#createBucket(replicas).catch((error) => {
+      throw toAdminError(error, `the stream can't be made on ${replicas} servers: `);
+    });
+    await this.inspect();
+  }
+
+  /** Refuses a stream of this size that wouldn't fit even without the old one. */
+  async #requireSpace(bytes: number, old: StreamInfo | null): Promise<void> {
+    const replicas = this.newReplicas;
+    const freed = old === null ? 0 : old.state.bytes * old.config.num_replicas / replicas;
+    const freeBytes = await this.accountFreeBytes(replicas) + freed;
+    if (bytes > freeBytes) {
+      throw new Error(
+        `nothing is deleted, since the copy needs ${
+          formatMebibytes(bytes)
+        } and the account has room for ` +
+          `${formatMebibytes(Math.max(0, freeBytes))}: raise its JetStream limit (max_file)`,
+      );
+    }
+    // Clients can't read a server's limit, but the server refuses to reserve more than that.
+    const reservation = bytes + await this.#unreservedBytes() -
+      Math.max(0, old?.config.max_bytes ?? 0);
+    await this.#tryPlacement(reservation, `no stream of ${formatMebibytes(bytes)}`);
+  }
+
+  /**
+   * Returns the bytes that the account's other streams store without a reservation. Returns 0 in a
+   * cluster, where they may be on other servers.
+   */
+  async #unreservedBytes(): Promise<number> {
+    if (this.newReplicas > 1) return 0;
+    let bytes = 0;
+    const streams = await ifPermitted(() => Array.fromAsync(this.#manager.streams.list())) ?? [];
+    for (const { config: { name, storage, max_bytes }, state } of streams) {
+      const isOther = name !== this.#location.name && storage === StorageType.File;
+      if (isOther && max_bytes <= 0) bytes += state.bytes;
+    }
+    return bytes;
+  }
+
+  /** Deletes the stream if it exists, and keeps the bucket. */
+  async deleteStream(): Promise<void> {
+    if (await this.#info("stream") !== null) await this.#delete(this.#location.name);
+  }
+
+  /**
+   * Deletes both parts regardless of their settings, unless they couldn't be recreated and written.
+   */
+  async destroy(): Promise<void> {
+    const parts = await this.inspect();
+    if (parts.stream === null && parts.bucket === null) return;
+    await requireWriteAccess(this.#connection, this.#location.name);
+    await requireDeleteAccess(this.#connection, this.#location.name);
+    await this.#refuseAccountLimits(this.newReplicas, false);
+    if (this.newReplicas > 1) await this.#tryPlacement();
+    for (const part of ["bucket", "stream"] as const) {
+      if (parts[part] !== null) await this.#delete(streamName(this.#location.name, part));
+    }
+  }
+
+  /**
+   * A stream sends its advisories and its acknowledgements through one queue, so a change is known
+   * before any later write is confirmed. Without the permission to subscribe, only the periodic
+   * inspections find it.
+   */
+  #subscribeToAdvisories(part: Part): void {
+    // An election can lose an advisory. The bucket's elections are ignored, because they must not
+    // delay entries.
+    const actions = ["CREATED", "UPDATED", ...(part === "stream" ? ["LEADER_ELECTED"] : [])];
+    this.#connection.subscribe(`${ADVISORIES}.*.${streamName(this.#location.name, part)}`, {
+      callback: (error, advisory) => {
+        if (error !== null || !actions.includes(advisory.subject.split(".").at(-2)!)) return;
+        this.markStale(part);
+        this.refresh().catch(() => {}); // The part stays stale, so the next write fetches it again.
+      },
+    });
+  }
+
+  async #info(part: Part): Promise<StreamInfo | null> {
+    const token = this.#stale.get(part);
+    const fetchInfo = () => this.#manager.streams.info(streamName(this.#location.name, part));
+    const info = await fetchInfo().catch(async (error) => {
+      if (!isAccountWithoutJetStream(error)) throw error;
+      await pause(SHUTDOWN_MS);
+      return await fetchInfo();
+    }).catch((error) => {
+      if (apiErrorCode(error) === JetStreamApiCodes.StreamNotFound) return null;
+      throw toAdminError(error);
+    });
+    if (token === this.#stale.get(part)) {
+      this.#stale.delete(part);
+      this.#known[part] = info;
+      this.#unsafe = this.#check("stream") ?? this.#check("bucket");
+      this.#onChecked();
+    }
+    return info;
+  }
+
+  #check(part: Part): string | null {
+    const info = this.#known[part];
+    if (info === null) return null; // The replication protocol handles a missing part.
+    const { name } = this.#location;
+    const settings = { ...info.config };
+    const streamReplicas = this.#known.stream?.config.num_replicas ?? 1;
+    return whyForeign(name, part, settings) ?? whyUnsafe(name, part, settings, streamReplicas);
+  }
+
+  /**
+   * A server stores each stream in a folder of the same name, and doesn't check whether its file
+   * system ignores case, as is usual on macOS and Windows. Clients can't detect that.
+   */
+  async #refuseSimilarNames(): Promise<void> {
+    const own = PARTS.map((part) => streamName(this.#location.name, part));
+    const names = await ifPermitted(() => Array.fromAsync(this.#manager.streams.names())) ?? [];
+    const similar = names.find((name) =>
+      own.some((one) => one !== name && one.toLowerCase() === name.toLowerCase())
+    );
+    if (similar === undefined) return;
+    throw new UnusableStoreError(
+      `the name differs only in case from that of the stream ${similar}, so a server's disk may ` +
+        "confuse the two: end the URL with another /NAME",
+    );
+  }
+
+  /**
+   * A majority of the servers can delete a stream, but creating one needs all of its replicas. Only
+   * creating a temporary stream shows whether there are enough.
+   *
+   * @param reservedBytes The space that each replica must have, if positive.
+   */
+  async #tryPlacement(reservedBytes = 0, what = "no stream"): Promise<void> {
+    const { streams } = this.#manager;
+    const name = this.#location.name + TEMP_STREAM_SUFFIX;
+    const subjects = [`mpcomm.${this.#location.name}.trial`];
+    const replicas = this.newReplicas;
+    try {
+      // A killed command may have left it behind. This also tests the permission to delete it.
+      await streams.delete(name).catch((error) => {
+        if (apiErrorCode(error) !== JetStreamApiCodes.StreamNotFound) throw error;
+      });
+      await streams.add({ name, description: DESCRIPTION, subjects, num_replicas: replicas });
+      try {
+        // Unlike a new stream's reservation, an update doesn't count what the old stream stores.
+        if (reservedBytes > 0) await streams.update(name, { max_bytes: reservedBytes });
+      } finally {
+        await this.#delete(name);
+      }
+    } catch (error) {
+      // Neither error applies to the store's own streams.
+      if (findPermissionError(error) !== undefined || apiErrorCode(error) === TOO_MANY_STREAMS) {
+        return;
+      }
+      const where = replicas > 1 ? ` on ${replicas} servers` : "";
+      throw toAdminError(error, `nothing is deleted, since ${what} can be made${where}: `);
+    }
+  }
+
+  async #delete(stream: string): Promise<void> {
+    await this.#manager.streams.delete(stream).catch((error) => {
+      if (apiErrorCode(error) !== JetStreamApiCodes.StreamNotFound) throw toAdminError(error);
+    });
+  }
+
+  /**
+   * Checks the account's limits up front, so that the operation doesn't fail halfway.
+   *
+   * @param isNew Whether both parts have yet to be created.
+   */
+  async #refuseAccountLimits(replicas: number, isNew: boolean): Promise<void> {
+    const account = await ifPermitted(() => this.#manager.getAccountInfo());
+    if (account === null) return;
+    const { limits, streams } = findTier(account, replicas) ?? account;
+    if (limits.max_bytes_required) {
+      throw new UnusableStoreError(
+        "the NATS account demands a size limit for every new stream (max_bytes_required), and " +
+          "mpcomm sets none: remove that requirement",
+      );
+    }
+    if (!isNew || limits.max_streams <= 0 || streams + PARTS.length <= limits.max_streams) return;
+    // Another coordinator may be creating this same store.
+    if (await this.#info("stream") !== null) return;
+    throw new UnusableStoreError(
+      `the NATS account has ${streams} of its ${limits.max_streams} streams (max_streams), and a ` +
+        `store needs ${PARTS.length}: raise that limit`,
+    );
+  }
+}
+
+/** Assumes that nothing has been deleted since the information was fetched. */
+function takesSpareEntry({ config, state }: StreamInfo, index: number): boolean {
+  const count = state.messages + index - state.last_seq;
+  return config.max_msgs > 0 && count > config.max_msgs - spareEntries(config.max_msgs);
+}
+
+/**
+ * Returns the usage and limits for streams with this many replicas, if the account has separate
+ * ones.
+ */
+function findTier(account: JetStreamAccountStats, replicas: number) {
+  const tiers: Readonly<Record<string, JetStreamUsageAccountLimits | undefined>> = account.tiers ??
+    {};
+  return tiers[`R${replicas}`];
+}
+
+function formatMebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+}
+
+/** Makes a call, and returns null if the login doesn't have the permission for it. */
+async function ifPermitted<T>(call: () => Promise<T>): Promise<T | null> {
+  try {
+    return await call();
+  } catch (error) {
+    if (findPermissionError(error) !== undefined) return null;
+    throw toAdminError(error);
+  }
+}
+
+function toAdminError(error: unknown, prefix = ""): Error {
+  const message = prefix + describeNatsError(error);
+  return isAccountWithoutJetStream(error) ? new UnusableStoreError(message) : new Error(message);
+}

@@ -1,0 +1,292 @@
+/**
+ * The server side of the request connections from participants. A connection carries one request or
+ * many.
+ */
+
+import type { Reply, Request } from "../../persistent/protocol/messages.ts";
+import { type Address, isUnspecified } from "../../base/address.ts";
+import {
+  type CoordinatorReply,
+  type CoordinatorRequest,
+  type CoordinatorStatus,
+  decodeCoordinatorRequest,
+} from "../../persistent/wire/persistent_messages.ts";
+import { MsendReader, ReplyFrames } from "../../persistent/wire/request_frames.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { type ConnectionHandler, TcpServer } from "../../net/tcp_server.ts";
+import { HEADER_BYTES, readFrameLength } from "../../codec/framing.ts";
+import { noLeaderReply } from "../../persistent/wire/no_leader.ts";
+
+/**
+ * Backpressure: after this many replies, stop reading a client's requests until its replies have
+ * been written.
+ */
+const MAX_UNREAD_REPLIES = 2048;
+
+/**
+ * Backpressure: above this many bytes of pending requests in total, stop reading from each client
+ * until its own requests are answered.
+ */
+const MAX_PENDING_BYTES = 4 * 1024 * 1024;
+
+/**
+ * A new connection is closed if it sends no request within this time. After that it may be idle.
+ */
+const FIRST_REQUEST_TIMEOUT_MS = 10_000;
+
+/**
+ * A member may keep two connections open, for `msend` and for deliveries. The rest is for
+ * short-lived ones.
+ */
+const MAX_CONNECTIONS = 4096;
+
+export interface RequestHandler {
+  /** Handles a request, which is answered later with {@linkcode RequestConnections.reply}. */
+  request(connection: number, request: Request): void;
+  /**
+   * Called after all requests from one read have been handled.
+   *
+   * @param isOnlyClient No other client appears to be active, so waiting for a larger batch is
+   * pointless.
+   */
+  endOfRead(isOnlyClient: boolean): void;
+  /**
+   * Returns the current status, or the reason why it is unavailable, or null if this coordinator is
+   * no longer the leader.
+   */
+  confirmedStatus(): Promise<CoordinatorStatus | string | null>;
+  /** Called when a membership request has succeeded. */
+  granted(request: Request): void;
+}
+
+interface Client {
+  readonly number: number;
+  readonly connection: TcpConnection;
+  /** Pending requests other than `msend`, in order. */
+  readonly changes: Request[];
+  /** The number of pending requests, and the bytes read since that number was last zero. */
+  waiting: number;
+  waitingBytes: number;
+  /** Called when no requests are pending. */
+  onAnswered: (() => void) | null;
+  /**
+   * The number of replies since the client last drained them, and the completion of the latest
+   * write.
+   */
+  unread: number;
+  written: Promise<boolean>;
+}
+
+/**
+ * Listens for request connections on `address`. Port 0 picks a free port.
+ *
+ * @throws {Error} with a one-line message that names the address.
+ */
+export function listenForRequests(
+  address: Address,
+  serve: ConnectionHandler,
+  authenticator: Authenticator | undefined,
+  onError: (error: unknown) => void,
+): Promise<TcpServer> {
+  const limits = { maxConnections: MAX_CONNECTIONS, firstDeadlineMs: FIRST_REQUEST_TIMEOUT_MS };
+  return TcpServer.listen(address, serve, { ...limits, authenticator, onError });
+}
+
+export class RequestConnections {
+  readonly #handler: RequestHandler;
+  readonly #clients = new Map<number, Client>();
+  readonly #msend = new MsendReader();
+  readonly #replies = new ReplyFrames();
+  /** The client that the buffered replies belong to, or null if the buffer is empty. */
+  #replyingTo: Client | null = null;
+  /** The client whose requests were read last. */
+  #latest: Client | null = null;
+  #waitingBytes = 0;
+  #lastClientId = 0;
+  #isClosed = false;
+
+  constructor(handler: RequestHandler) {
+    this.#handler = handler;
+  }
+
+  /**
+   * Buffers the reply to the oldest pending request on a connection. It is sent by the next `flush`
+   * at the latest.
+   */
+  reply(connection: number, reply: Reply): void {
+    const client = this.#clients.get(connection);
+    if (client === undefined) return; // The client has disconnected.
+    if (client !== this.#replyingTo || this.#replies.isFull) this.flush();
+    this.#replyingTo = client;
+    this.#replies.add(reply);
+    client.waiting--;
+    client.unread++;
+    if (client.changes[0]?.request !== reply.request) return;
+    const request = client.changes.shift()!;
+    if (reply.type === "ok") this.#handler.granted(request);
+  }
+
+  /** Sends the buffered replies. */
+  flush(): void {
+    const client = this.#replyingTo;
+    if (client === null) return;
+    this.#replyingTo = null;
+    client.written = client.connection.sendFrame(this.#replies.take());
+    if (client.waiting === 0) this.#release(client);
+  }
+
+  /** Closes all connections after their queued replies have been written. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const clients = [...this.#clients.values()];
+    for (const client of clients) this.#release(client);
+    await Promise.all(clients.map(({ connection }) => connection.finish()));
+  }
+
+  /**
+   * Serves a connection until it closes.
+   *
+   * @param first Frames that have already been received.
+   */
+  async serve(connection: TcpConnection, first: Uint8Array | undefined): Promise<void> {
+    const client: Client = {
+      number: ++this.#lastClientId,
+      connection,
+      changes: [],
+      onAnswered: null,
+      waiting: 0,
+      waitingBytes: 0,
+      unread: 0,
+      written: Promise.resolve(true),
+    };
+    this.#clients.set(client.number, client);
+    try {
+      for (;; first = undefined) {
+        const frames = first ?? await connection.receiveFrames();
+        if (frames === undefined || this.#isClosed) break;
+        for (let at = 0; (at = this.#handleMsends(client, frames, at)) < frames.length;) {
+          const end = at + HEADER_BYTES + readFrameLength(frames, at);
+          const message = connection.decode(frames.subarray(at + HEADER_BYTES, end));
+          const request = message === undefined
+            ? null
+            : parseRequest(message, connection.remote.host);
+          if (request === null || !this.#handleRequest(client, request)) {
+            if (!await this.#answerOther(client, request)) return;
+          }
+          at = end;
+        }
+        this.#finishRead(client, frames.length);
+        if (this.#waitingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
+        if (client.unread < MAX_UNREAD_REPLIES) continue;
+        client.unread = 0;
+        await client.written;
+      }
+      await this.#waitForReplies(client);
+    } finally {
+      this.#release(client);
+      this.#clients.delete(client.number);
+    }
+  }
+
+  /**
+   * The fast path: handles plain `msend` frames from `at` on. Returns the offset of the first other
+   * frame, or the end.
+   */
+  #handleMsends(client: Client, frames: Uint8Array, at: number): number {
+    while (at < frames.length) {
+      const end = at + HEADER_BYTES + readFrameLength(frames, at);
+      const request = this.#msend.read(frames, at + HEADER_BYTES, end);
+      if (request === null) break;
+      this.#handleRequest(client, request);
+      at = end;
+    }
+    return at;
+  }
+
+  /** Returns false for anything that the protocol core doesn't handle. */
+  #handleRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
+    if (!("id" in request)) return false;
+    client.waiting++;
+    if (request.type !== "msend") client.changes.push(request);
+    this.#handler.request(client.number, request);
+    return true;
+  }
+
+  /**
+   * Answers `status` or a malformed request, after all earlier requests. Returns whether to keep
+   * the connection.
+   */
+  async #answerOther(client: Client, request: CoordinatorRequest | CoordinatorReply | null) {
+    const { connection } = client;
+    this.#handler.endOfRead(true);
+    await this.#waitForReplies(client);
+    if (request?.type === "status") {
+      const status = await this.#handler.confirmedStatus();
+      if (status === null) return false;
+      const reply: CoordinatorReply = typeof status === "string"
+        ? noLeaderReply(status)
+        : { type: "status", ...status };
+      client.written = connection.send(reply);
+      client.unread++;
+      return true;
+    }
+    if (request !== null) void connection.send(request);
+    await connection.reject("malformed");
+    return false;
+  }
+
+  #finishRead(client: Client, bytes: number): void {
+    if (client.waiting === 0) return;
+    client.waitingBytes += bytes;
+    this.#waitingBytes += bytes;
+    const isOnlyClient = client === this.#latest || this.#clients.size === 1;
+    this.#latest = client;
+    this.#handler.endOfRead(isOnlyClient);
+  }
+
+  /** Resolves when all of a client's requests have been answered, or never will be. */
+  #waitForReplies(client: Client): Promise<void> {
+    if (client.waiting === 0 || this.#isClosed) return Promise.resolve();
+    return new Promise((resolve) => client.onAnswered = resolve);
+  }
+
+  #release(client: Client): void {
+    this.#waitingBytes -= client.waitingBytes;
+    client.waitingBytes = 0;
+    client.onAnswered?.();
+    client.onAnswered = null;
+  }
+}
+
+/**
+ * Validates a request, and fills in an unspecified host with the one that the request came from.
+ * Returns an error reply if the request is invalid.
+ */
+export function parseRequest(
+  message: unknown,
+  observedHost: string,
+): CoordinatorRequest | CoordinatorReply & { readonly type: "error" } {
+  try {
+    const request = decodeCoordinatorRequest(message);
+    if (!("address" in request) || !isUnspecified(request.address.host)) return request;
+    return { ...request, address: { host: observedHost, port: request.address.port } };
+  } catch (error) {
+    return { type: "error", request: extractRequestId(message), reason: (error as Error).message };
+  }
+}
+
+/**
+ * Returns a connection's first message if it is a `receive`, which makes it a delivery connection.
+ */
+export function peekReceive(connection: TcpConnection, first: Uint8Array): object | null {
+  const end = HEADER_BYTES + readFrameLength(first, 0);
+  const message = connection.decode(first.subarray(HEADER_BYTES, end));
+  return (message as { type?: unknown } | null | undefined)?.type === "receive" ? message! : null;
+}
+
+/** Returns the ID of a malformed request if it has a usable one, otherwise "". */
+function extractRequestId(message: unknown): string {
+  const request = (message as { request?: unknown } | null)?.request;
+  return typeof request === "string" && request.length <= 64 ? request : "";
+}

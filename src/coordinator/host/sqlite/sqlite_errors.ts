@@ -1,0 +1,175 @@
+/** Describes failures of a store's file in one line that names the file. */
+
+import { existsSync, realpathSync } from "node:fs";
+import { fileReason } from "../../../os/files.ts";
+import { shellQuote } from "../../../os/shell_quote.ts";
+import { TransientError } from "../../../os/transient_error.ts";
+import { directoryPrefix } from "../../../persistent/host/file_paths.ts";
+import { ChecksumError } from "./row_checksum.ts";
+
+/** Reasons that several errors map to. */
+const DAMAGED = "the store is damaged";
+export const IN_USE = "another process is using this store";
+export const DISK_FULL = "the disk is full";
+const IO_ERROR = "the disk can't be read or written";
+
+/** How to report one of SQLite's errors. Deno exposes its message, but not its code. */
+interface Failure {
+  readonly pattern: RegExp;
+  readonly reason: string;
+  /** Whether a retry may succeed. */
+  readonly isTransient: boolean;
+}
+
+/** SQLite doesn't report why it can't open a file for writing. See {@linkcode accessError}. */
+const NO_ACCESS = /^(unable to open database file|attempt to write a readonly database)/;
+
+const FAILURES: readonly Failure[] = [
+  {
+    pattern: /^(database is locked|locking protocol)/,
+    reason: IN_USE,
+    isTransient: true,
+  },
+  { pattern: /^database or disk is full/, reason: DISK_FULL, isTransient: true },
+  { pattern: /^disk I\/O error/, reason: IO_ERROR, isTransient: true },
+  { pattern: /^out of memory/, reason: "out of memory", isTransient: true },
+  { pattern: NO_ACCESS, reason: "the file can't be opened for writing", isTransient: true },
+  {
+    pattern: /^(database disk image is malformed|file is not a database)/,
+    reason: DAMAGED,
+    isTransient: false,
+  },
+  {
+    pattern: /^(malformed database schema|no such (column|table))/,
+    reason: DAMAGED,
+    isTransient: false,
+  },
+];
+
+/** An error whose message is ready for the user. */
+export class StoreError extends Error {}
+
+/** The ways in which a copy of a store can be incomplete. */
+export type Incompleteness = "missing-wal" | "foreign-wal" | "empty";
+
+/** The files at a path don't form a complete store. */
+export class IncompleteStoreError extends StoreError {
+  readonly kind: Incompleteness;
+
+  constructor(path: string, kind: Incompleteness) {
+    const repair = repairCommand(path);
+    const reasons = {
+      "missing-wal":
+        `an incomplete copy: its latest changes are in ${path}-wal, which is missing ` +
+        `or empty. Put that file beside it, or accept the loss with ${repair}`,
+      "foreign-wal":
+        `${path}-wal belongs to another store, or to another state of this one, and the file ` +
+        `may be incomplete without its own. Put the right one beside it, or accept the loss with ${repair}`,
+      "empty": "the file is empty, but a store was here. Restore a backup, or start a new group " +
+        "with --fresh",
+    };
+    super(`${path}: ${reasons[kind]}`);
+    this.kind = kind;
+  }
+}
+
+/** Returns the command that repairs the store at `path`, in backticks. */
+export function repairCommand(path: string): string {
+  return `\`mpcomm coordinator check --repair ${shellQuote(path)}\``;
+}
+
+/** Returns the error for damage that needs a repair or a restore. */
+export function damagedError(path: string, cause?: unknown): StoreError {
+  const detail = cause instanceof ChecksumError ? ": a row doesn't match its checksum" : "";
+  const message = `${path}: ${DAMAGED}${detail}; ${repairCommand(path)} saves what is left`;
+  return new StoreError(message, { cause });
+}
+
+/** Returns the error for a failure that may resolve itself. */
+export function transientError(path: string, reason: string): StoreError {
+  return new StoreError(`${path}: ${reason}`, { cause: new TransientError(reason) });
+}
+
+/** Converts an error to a one-line message about the store at `path`. */
+export function storeError(error: unknown, path: string): Error {
+  if (error instanceof StoreError) return error;
+  const [sqliteMessage] = (error as Error).message.split("\n");
+  const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
+  const failure = FAILURES.find(({ pattern }) => pattern.test(sqliteMessage!));
+  if (isUnreadable || failure?.reason === DAMAGED) return damagedError(path, error);
+  const cause = failure?.isTransient ? new TransientError(sqliteMessage, { cause: error }) : error;
+  return new StoreError(`${path}: ${failure?.reason ?? sqliteMessage}`, { cause });
+}
+
+/** Like `storeError`, for a file system error. */
+export function fileError(error: unknown, path: string): Error {
+  if (error instanceof StoreError) return error;
+  return new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+}
+
+/**
+ * Like `storeError`, for a store that couldn't be opened for writing and that this process has
+ * closed.
+ */
+export function openingError(error: unknown, path: string): Error {
+  return (isNoAccess(error) ? accessError(path) : null) ?? storeError(error, path);
+}
+
+/** Whether SQLite couldn't create one of a store's files, or open it for writing. */
+export function isNoAccess(error: unknown): boolean {
+  return NO_ACCESS.test((error as Error).message);
+}
+
+/** Whether SQLite may have failed for lack of space. It reports a quota or a file size limit as an I/O
+ * error. */
+export function mayBeFull(error: unknown): boolean {
+  const failure = FAILURES.find(({ pattern }) => pattern.test((error as Error).message));
+  return failure?.reason === DISK_FULL || failure?.reason === IO_ERROR;
+}
+
+/**
+ * Returns why a file can't be written, such as a missing permission, a read-only file system, or
+ * too many open files. Returns null if it is writable or doesn't exist. SQLite must not have it
+ * open, because closing any descriptor of a file releases the process's locks on it.
+ */
+export function writeError(file: string): Error | null {
+  try {
+    // Deno's `access` only looks at the mode bits. Opening a pipe would block.
+    if (Deno.statSync(file).isFile) Deno.openSync(file, { write: true }).close();
+    return null;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return null;
+    return describeWriteError(error, file, "no permission to write");
+  }
+}
+
+/** @throws {Error} the first {@linkcode writeError} of a store's files. */
+export function requireWritable(path: string): void {
+  const error = storeWriteError(path);
+  if (error !== null) throw error;
+}
+
+function storeWriteError(path: string): Error | null {
+  let error = writeError(path);
+  const realPath = existsSync(path) ? realpathSync(path) : path;
+  for (const suffix of ["-wal", "-shm", "-journal"]) error ??= writeError(realPath + suffix);
+  return error;
+}
+
+/** Returns why SQLite can't write to a closed store or create its files, or null if it can now. */
+function accessError(path: string): Error | null {
+  const error = storeWriteError(path);
+  if (error !== null) return error;
+  try {
+    Deno.openSync(path, { write: true, create: true }).close();
+    Deno.removeSync(Deno.makeTempFileSync({ dir: directoryPrefix(realpathSync(path)) }));
+    return null;
+  } catch (error) {
+    return describeWriteError(error, path, "no permission to write in its folder");
+  }
+}
+
+function describeWriteError(error: unknown, file: string, ifForbidden: string): StoreError {
+  const reason = error instanceof Deno.errors.PermissionDenied ? ifForbidden : fileReason(error);
+  return new StoreError(`${file}: ${reason}`, { cause: error });
+}

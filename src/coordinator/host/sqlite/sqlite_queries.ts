@@ -1,0 +1,285 @@
+/**
+ * Reads and writes the rows of a store's file.
+ *
+ * @module
+ */
+
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { MemberId, Message } from "../../../persistent/protocol/messages.ts";
+import { splitIntoPages } from "../../../persistent/protocol/recent_messages.ts";
+import {
+  type Deletion,
+  EMPTY_HISTORY,
+  type StoreHistory,
+} from "../../../persistent/protocol/store_history.ts";
+import {
+  decodeAnswers,
+  decodeHistory,
+  decodeMessages,
+  encodeAnswers,
+  encodeMessages,
+  encodePlain,
+} from "../../../persistent/wire/stored_data.ts";
+import type { ClockReading } from "../machine_clock.ts";
+import { type Column, rowChecksum, verifyChecksum } from "./row_checksum.ts";
+import {
+  addOptionalTables,
+  COMPATIBLE_FORMAT,
+  hasRowChecksums,
+  hasTable,
+  LATEST_FORMAT,
+  pragma,
+} from "./sqlite_schema.ts";
+
+/** A row has at most this many messages. */
+const ROW_MESSAGES = 1024;
+
+/** A store's metadata: everything except its members, messages and answers. */
+export interface StoreMetadata {
+  /** The store's name. */
+  readonly store: string;
+  readonly history: StoreHistory;
+  /**
+   * The sequence number and time of the latest message that may have no row, or 0 if there is none.
+   */
+  readonly lastSeq: number;
+  readonly lastAt: number;
+  /**
+   * When a request last changed a membership. It increases with each change, even if the clock goes
+   * back.
+   */
+  readonly changedAt: number;
+  readonly isBackup: boolean;
+}
+
+interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cursor"> {
+  readonly host: string;
+  readonly port: number;
+  readonly offline_since: number | null;
+  /** Format 1 doesn't have these two columns. */
+  readonly queued_request?: string | null;
+  readonly queued_seq: number;
+}
+
+/** A row of `message_pages` or `answer_pages`. */
+export interface PageRow {
+  /** The number and time of the row's last message or answer. */
+  readonly last: number;
+  readonly at: number;
+  readonly page: Uint8Array;
+  readonly checksum?: number;
+}
+
+/** The prepared statements for all operations on the file. */
+export type Statements = Readonly<ReturnType<typeof prepareStatements>>;
+
+export function prepareStatements(db: DatabaseSync) {
+  const messages = (columns: string, rest: string) =>
+    db.prepare(`SELECT seq AS last, ${columns} FROM message_pages ${rest}`);
+  const answers = (columns: string, rest: string) =>
+    db.prepare(`SELECT n AS last, ${columns} FROM answer_pages ${rest}`);
+  return {
+    insertMessages: prepareInsert(db, "INSERT INTO message_pages", 3),
+    insertAnswers: prepareInsert(db, "INSERT INTO answer_pages", 3),
+    messages: prepareMessages(db),
+    time: messages("at", "WHERE seq >= ? ORDER BY seq LIMIT 1"),
+    lastMessage: messages("at", "ORDER BY seq DESC LIMIT 1"),
+    oldMessages: messages("at, length(messages) AS bytes", "ORDER BY seq LIMIT ?"),
+    answers: prepareAnswers(db),
+    lastAnswer: db.prepare("SELECT max(n) AS last FROM answer_pages"),
+    oldAnswers: answers("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
+    saveMember: prepareInsert(db, "INSERT OR REPLACE INTO members", 9),
+    removeMember: db.prepare("DELETE FROM members WHERE id = ?"),
+    deleteMessages: db.prepare("DELETE FROM message_pages WHERE seq <= ?"),
+    deleteAnswers: db.prepare("DELETE FROM answer_pages WHERE n <= ?"),
+    space: db.prepare(
+      "SELECT freelist_count AS empty, page_count AS whole " +
+        "FROM pragma_freelist_count, pragma_page_count",
+    ),
+  };
+}
+
+/** Selects the rows with the messages after a sequence number. */
+export function prepareMessages(db: DatabaseSync): StatementSync {
+  const columns = `seq AS last, at, messages AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
+  return db.prepare(`SELECT ${columns} FROM message_pages WHERE seq > ? ORDER BY seq`);
+}
+
+/** Selects the rows with the answers after an index. */
+export function prepareAnswers(db: DatabaseSync): StatementSync {
+  const columns = `n AS last, at, answers AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
+  return db.prepare(`SELECT ${columns} FROM answer_pages WHERE n > ? ORDER BY n`);
+}
+
+/** Prepares an insert of `count` columns, which adds their checksum if the file has checksums. */
+function prepareInsert(db: DatabaseSync, insert: string, count: number) {
+  const hasChecksum = hasRowChecksums(db);
+  const statement = db.prepare(
+    `${insert} VALUES (?${", ?".repeat(hasChecksum ? count : count - 1)})`,
+  );
+  return {
+    run(...columns: Column[]): void {
+      if (hasChecksum) columns.push(rowChecksum(columns));
+      statement.run(...columns);
+    },
+  };
+}
+
+/** Iterates over the rows that a statement selects. */
+export function iterateRows<T>(statement: StatementSync, ...values: number[]): Iterable<T> {
+  return statement.iterate(...values) as Iterable<unknown> as Iterable<T>;
+}
+
+/**
+ * Yields the messages after a sequence number.
+ *
+ * @param rows `Statements.messages`.
+ */
+export function* readMessagesAfter(rows: StatementSync, after: number): Generator<Message> {
+  for (const { last, at, page, checksum } of iterateRows<PageRow>(rows, after)) {
+    verifyChecksum(checksum, [last, at, page]);
+    for (const message of decodeMessages(page, last)) if (message.seq > after) yield message;
+  }
+}
+
+/** Decodes a row of `Statements.answers`. */
+export function decodeAnswerPage({ last, at, page, checksum }: PageRow): Answer[] {
+  verifyChecksum(checksum, [last, at, page]);
+  return decodeAnswers(page);
+}
+
+/**
+ * Yields messages that should follow `after`, or that may start anywhere if it is null.
+ *
+ * @throws {TypeError} at a gap that no deletion explains.
+ */
+export function* withoutUnrecordedGaps(
+  messages: Iterable<Message>,
+  after: number | null,
+  deletions: readonly Deletion[],
+): Generator<Message> {
+  for (const message of messages) {
+    const next = after === null ? message.seq : after + 1;
+    const isExplained = message.seq === next ||
+      deletions.some(({ first, last }) => first <= next && last >= message.seq - 1);
+    if (!isExplained) throw new TypeError(`Message ${next} is missing`);
+    after = message.seq;
+    yield message;
+  }
+}
+
+/** Adds messages in the open transaction. */
+export function insertMessages(statements: Statements, messages: readonly Message[]): void {
+  for (const run of splitAtGaps(messages)) {
+    for (const page of splitIntoPages(run, ROW_MESSAGES)) {
+      const { seq, at } = page.messages.at(-1)!;
+      statements.insertMessages.run(seq, at, encodeMessages(page.messages));
+    }
+  }
+}
+
+/** Splits messages into consecutive runs. */
+function splitAtGaps(messages: readonly Message[]): (readonly Message[])[] {
+  if (messages.length === 0) return [];
+  if (messages.at(-1)!.seq - messages[0]!.seq === messages.length - 1) return [messages];
+  const runs = Map.groupBy(messages, ({ seq }, index) => seq - index);
+  return [...runs.values()];
+}
+
+/** Adds answers in the open transaction. `last` and `at` are the index and time of the last one. */
+export function insertAnswers(
+  statements: Statements,
+  answers: readonly Answer[],
+  last: number,
+  at: number,
+): void {
+  if (answers.length > 0) statements.insertAnswers.run(last, at, encodeAnswers(answers));
+}
+
+/** Replaces a member's record in the open transaction, or removes it if `record` is null. */
+export function writeMember(
+  statements: Statements,
+  id: MemberId,
+  record: MemberRecord | null,
+): void {
+  if (record === null) {
+    statements.removeMember.run(id);
+    return;
+  }
+  const { address: { host, port }, state, session, cursor, offlineSince, queued } = record;
+  statements.saveMember.run(
+    id,
+    host,
+    port,
+    state,
+    session,
+    cursor,
+    offlineSince,
+    queued?.request ?? null,
+    queued?.seq ?? null,
+  );
+}
+
+/** Returns all members, sorted by ID. */
+export function readMembers(db: DatabaseSync): MemberRecord[] {
+  const rows = db.prepare("SELECT * FROM members ORDER BY id").all() as unknown as MemberRow[];
+  return rows.map((row) => {
+    verifyRow(row);
+    const { id, host, port, state, session, cursor, offline_since: offlineSince } = row;
+    const record = { id, address: { host, port }, state, session, cursor, offlineSince };
+    const request = row.queued_request ?? null;
+    return request === null ? record : { ...record, queued: { request, seq: row.queued_seq } };
+  });
+}
+
+/** Returns the clock reading that a coordinator last stored, or null. */
+export function readClockReading(db: DatabaseSync): ClockReading | null {
+  if (!hasTable(db, "clock")) return null;
+  const row = db.prepare("SELECT at, up_ms AS upMs, boot FROM clock").get();
+  return (row ?? null) as ClockReading | null;
+}
+
+/**
+ * Reads the store's metadata. An earlier version that empties or renames a store leaves the row in
+ * `history`, which then has a different name and is ignored.
+ */
+export function readMetadata(db: DatabaseSync): StoreMetadata {
+  const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
+  const row = hasTable(db, "history")
+    ? db.prepare("SELECT * FROM history WHERE store = ?").get(store)
+    : undefined;
+  if (row === undefined && pragma(db, "user_version") === LATEST_FORMAT) {
+    throw new TypeError("The history is missing");
+  }
+  if (row !== undefined) verifyRow(row);
+  return {
+    store,
+    history: row === undefined ? EMPTY_HISTORY : decodeHistory(row.history as Uint8Array),
+    lastSeq: Number(row?.last_seq ?? 0),
+    lastAt: Number(row?.last_at ?? 0),
+    changedAt: Number(row?.changed_at ?? 0),
+    isBackup: row?.is_backup === 1,
+  };
+}
+
+/** @param row Must have all columns. */
+function verifyRow(row: object): void {
+  const { checksum, ...columns } = row as Record<string, unknown>;
+  verifyChecksum(checksum, Object.values(columns));
+}
+
+/** Replaces the store's metadata in the open transaction, and sets the format that it requires. */
+export function writeMetadata(db: DatabaseSync, state: StoreMetadata): void {
+  const { store, history, lastSeq, lastAt, changedAt, isBackup } = state;
+  addOptionalTables(db);
+  db.exec("DELETE FROM history");
+  const columns = [store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup)];
+  db.prepare("INSERT INTO history VALUES (?, ?, ?, ?, ?, ?, ?)").run(
+    ...columns,
+    rowChecksum(columns),
+  );
+  db.prepare("UPDATE store SET id = ?").run(store);
+  const format = isBackup || lastSeq > 0 || hasRowChecksums(db) ? LATEST_FORMAT : COMPATIBLE_FORMAT;
+  if (pragma(db, "user_version") !== format) db.exec(`PRAGMA user_version = ${format}`);
+}

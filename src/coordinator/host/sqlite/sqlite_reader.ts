@@ -1,0 +1,253 @@
+/**
+ * Reads a snapshot of a store's file in any format, whether or not a coordinator is running on it.
+ * It doesn't modify the store. A running store's WAL grows until the reader is closed.
+ */
+
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
+import type { Message } from "../../../persistent/protocol/messages.ts";
+import type { StoreHistory } from "../../../persistent/protocol/store_history.ts";
+import type { ClockReading } from "../machine_clock.ts";
+import {
+  type Incompleteness,
+  isNoAccess,
+  StoreError,
+  storeError,
+  writeError,
+} from "./sqlite_errors.ts";
+import { inspect, type Inspection, isOpenHere, trackOpen } from "./sqlite_open.ts";
+import {
+  decodeAnswerPage,
+  iterateRows,
+  type PageRow,
+  prepareAnswers,
+  prepareMessages,
+  readClockReading,
+  readMembers,
+  readMessagesAfter,
+  readMetadata,
+  type StoreMetadata,
+  withoutUnrecordedGaps,
+} from "./sqlite_queries.ts";
+import { readFormat } from "./sqlite_schema.ts";
+import { isCopyOfRunning, openMainFile, openSnapshot, usesWal, walBytes } from "./sqlite_stamp.ts";
+
+/** How long to wait for a coordinator that is starting or stopping. */
+const BUSY_TIMEOUT_MS = 1000;
+
+/** An answer, with the time of the last answer in its commit. */
+export interface TimedAnswer extends Answer {
+  readonly at: number;
+  /** Its index among the store's answers. */
+  readonly n: number;
+}
+
+export interface SqliteReaderOptions {
+  /** Reads the main file of an incomplete copy alone, instead of refusing it. */
+  readonly acceptsIncomplete?: boolean;
+  /** `renew` won't be called, so the reader needn't write to the WAL's index. */
+  readonly isOneSnapshot?: boolean;
+}
+
+/**
+ * A snapshot of a store. A method that finds damage throws an error with a one-line message that
+ * names the file.
+ */
+export class SqliteReader implements Disposable {
+  /** The connection, inside the snapshot's transaction. */
+  readonly db: DatabaseSync;
+  readonly format: number;
+  /** If not null, the reader reads only the main file. */
+  readonly incomplete: Incompleteness | null;
+  readonly #path: string;
+  readonly #realPath: string;
+  readonly #resources: DisposableStack;
+  #loadedState: StoreMetadata | undefined;
+  /**
+   * Kept across snapshots, since only a full garbage collection frees a statement's memory. Only a
+   * stopped store gets new deletions.
+   */
+  #messageRows: StatementSync | undefined;
+  #answerRows: StatementSync | undefined;
+  #deletions: StoreHistory["deletions"] | undefined;
+
+  /**
+   * Takes a snapshot of the store at `path`.
+   *
+   * @throws {Error} with a one-line message that names the file, if there is no store, it is an
+   * incomplete copy that isn't accepted, or an older coordinator has locked it.
+   */
+  static open(path: string, options: SqliteReaderOptions = {}): SqliteReader {
+    try {
+      const found = inspect(path, options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : []);
+      if (!found.hasStore) throw new StoreError(`${path}: no such store`);
+      return new SqliteReader(path, found, options);
+    } catch (error) {
+      throw storeError(error, path);
+    }
+  }
+
+  private constructor(path: string, found: Inspection, options: SqliteReaderOptions) {
+    using resources = new DisposableStack();
+    this.db = resources.use(connect(found, options));
+    resources.use(trackOpen(path));
+    if (!this.db.isTransaction) this.db.exec("BEGIN");
+    this.format = readFormat(this.db, path);
+    this.incomplete = found.incomplete;
+    this.#path = path;
+    this.#realPath = found.realPath;
+    this.#resources = resources.move();
+  }
+
+  get store(): string {
+    return this.#state.store;
+  }
+
+  get history(): StoreHistory {
+    return this.#state.history;
+  }
+
+  /**
+   * Whether a coordinator may write concurrently, with {@linkcode renew} showing its changes. If
+   * not, a coordinator that starts may corrupt the snapshot, since a reader without write
+   * permission takes no locks.
+   */
+  get seesChanges(): boolean {
+    return usesWal(this.db) &&
+      this.db.prepare("PRAGMA locking_mode").get()!.locking_mode === "normal";
+  }
+
+  /**
+   * Whether the file is marked as a backup, is SQLite's copy of a running store, or has replaced a
+   * store whose WAL is still there.
+   */
+  get isBackup(): boolean {
+    return this.#state.isBackup || this.incomplete === "foreign-wal" ||
+      this.#read(() => isCopyOfRunning(this.db, this.#realPath));
+  }
+
+  /** See {@linkcode StoreState.changedAt}. */
+  get changedAt(): number {
+    return this.#state.changedAt;
+  }
+
+  /** The latest sequence number, even if that message is lost, or 0 before the first. */
+  get lastSeq(): number {
+    return Math.max(this.#lastRow.seq, this.#state.lastSeq);
+  }
+
+  /** The time of the latest message, or 0 before the first. */
+  get lastAt(): number {
+    return Math.max(this.#lastRow.at, this.#state.lastAt);
+  }
+
+  get clockReading(): ClockReading | null {
+    return this.#read(() => readClockReading(this.db));
+  }
+
+  /** Returns all members, sorted by ID. */
+  members(): MemberRecord[] {
+    return this.#read(() => readMembers(this.db));
+  }
+
+  /**
+   * Yields the stored messages after `after`, in order. A gap that the history doesn't record
+   * counts as damage.
+   */
+  *messages(after: number = 0): Generator<Message> {
+    try {
+      const stored = this.format === 1
+        ? iterateRows<Message>(
+          this.db.prepare(
+            "SELECT seq, at, sender, payload FROM messages WHERE seq > ? ORDER BY seq",
+          ),
+          after,
+        )
+        : readMessagesAfter(this.#messageRows ??= prepareMessages(this.db), after);
+      yield* withoutUnrecordedGaps(stored, null, this.#deletions ??= this.history.deletions);
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+
+  /** The index of the latest answer, or 0 if there is none. */
+  get lastAnswer(): number {
+    const query = `SELECT max(n) AS n FROM ${this.format === 1 ? "answers" : "answer_pages"}`;
+    return Number(this.#read(() => this.db.prepare(query).get())!.n);
+  }
+
+  /** Yields the stored answers after an index, oldest first. */
+  *answers(after: number = 0): Generator<TimedAnswer> {
+    try {
+      if (this.format === 1) {
+        yield* iterateRows<TimedAnswer>(
+          this.db.prepare("SELECT n, request, seq, at FROM answers WHERE n > ? ORDER BY n"),
+          after,
+        );
+        return;
+      }
+      for (const row of iterateRows<PageRow>(this.#answerRows ??= prepareAnswers(this.db), after)) {
+        const answers = decodeAnswerPage(row);
+        let n = row.last - answers.length;
+        for (const { request, seq } of answers) {
+          if (++n > after) yield { request, seq, at: row.at, n };
+        }
+      }
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+
+  /** Ends the snapshot. The next read takes a new one. */
+  renew(): void {
+    this.#loadedState = undefined;
+    this.#read(() => this.db.exec("COMMIT; BEGIN"));
+  }
+
+  /** Ends the snapshot. */
+  close(): void {
+    this.#resources.dispose();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  get #state(): StoreMetadata {
+    return this.#loadedState ??= this.#read(() => readMetadata(this.db));
+  }
+
+  get #lastRow(): Pick<Message, "seq" | "at"> {
+    const table = this.format === 1 ? "messages" : "message_pages";
+    const query = `SELECT seq, at FROM ${table} ORDER BY seq DESC LIMIT 1`;
+    const row = this.#read(() => this.db.prepare(query).get());
+    return { seq: Number(row?.seq ?? 0), at: Number(row?.at ?? 0) };
+  }
+
+  #read<T>(read: () => T): T {
+    try {
+      return read();
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+}
+
+function connect({ realPath, incomplete }: Inspection, options: SqliteReaderOptions): DatabaseSync {
+  if (incomplete !== null) return openMainFile(realPath);
+  // A writable connection would checkpoint the WAL of a crashed store when it closes.
+  if (walBytes(realPath) !== null) {
+    return openSnapshot(realPath, BUSY_TIMEOUT_MS, options.isOneSnapshot ?? false);
+  }
+  if (!isOpenHere(realPath) && writeError(realPath) !== null) return openMainFile(realPath);
+  // SQLite creates a WAL and its index, and only a writable connection removes them.
+  const db = new DatabaseSync(realPath, { timeout: BUSY_TIMEOUT_MS });
+  try {
+    db.exec("BEGIN; PRAGMA schema_version");
+    return db;
+  } catch (error) {
+    db.close();
+    if (!isNoAccess(error)) throw error;
+    return openMainFile(realPath); // The folder is read-only.
+  }
+}

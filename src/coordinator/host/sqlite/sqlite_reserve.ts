@@ -1,0 +1,96 @@
+/**
+ * Disk space that a store reserves in a separate file. Messages are accepted only while the reserve
+ * is complete. When the disk is full, the store releases the reserve, so that members can still
+ * join, leave and catch up, and messages can be deleted. In SQLite, even deleting needs space.
+ */
+
+import { statSync } from "node:fs";
+import { fileReason } from "../../../os/files.ts";
+import { DISK_FULL } from "./sqlite_errors.ts";
+
+/**
+ * The space for writes other than messages: the WAL's index, a short WAL, and a few thousand
+ * answers.
+ */
+export const RESERVE_BYTES = 256 * 1024;
+
+const RESERVE_BYTES_MAX = 16 * 1024 * 1024;
+
+const CHUNK_BYTES = 65_536;
+
+/**
+ * The errors that mean that the disk is full. After any other error, the store works without a
+ * reserve.
+ */
+const FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
+
+export class DiskReserve {
+  readonly #path: string;
+  #isReleased = false;
+
+  /** @param path The store's path, without symbolic links. */
+  constructor(path: string) {
+    this.#path = `${path}-reserve`;
+  }
+
+  /**
+   * Grows the reserve to at least this size, as far as possible. Returns the reason if there isn't
+   * enough space, otherwise null.
+   */
+  grow(bytes: number): string | null {
+    const wantedBytes = Math.min(bytes, RESERVE_BYTES_MAX, fileSizeLimit());
+    try {
+      let size = statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
+      if (size >= wantedBytes) return null;
+      using file = Deno.openSync(this.#path, { append: true, create: true });
+      while (size < wantedBytes) {
+        // Zeros would take no space on a file system that compresses.
+        const chunk = crypto.getRandomValues(new Uint8Array(CHUNK_BYTES));
+        size += file.writeSync(chunk.subarray(0, fileSizeLimit() - size));
+      }
+      return null;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (!FULL_ERRNOS.has(code)) return null;
+      return code === "ENOSPC" ? DISK_FULL : fileReason(error);
+    }
+  }
+
+  /** Releases the whole reserve until {@linkcode reclaim}. */
+  release(): void {
+    this.#isReleased = this.shrink(0) || this.#isReleased;
+  }
+
+  /** Reclaims what is left of a released reserve, before another program uses the space. */
+  reclaim(): void {
+    if (this.#isReleased) this.grow(RESERVE_BYTES);
+    this.#isReleased = false;
+  }
+
+  /** Shrinks the reserve to `bytes`. Returns whether there is a reserve. */
+  shrink(bytes: number): boolean {
+    try {
+      if (Deno.statSync(this.#path).size > bytes) Deno.truncateSync(this.#path, bytes);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+/** The cached limit, and when it was read. It can be changed from outside. */
+let limit = { bytes: Infinity, readAt: -Infinity };
+
+/** Returns this process's file size limit (`ulimit -f`) in bytes. Only Linux reports it. */
+export function fileSizeLimit(): number {
+  const now = performance.now();
+  if (Deno.build.os !== "linux" || now - limit.readAt < 1000) return limit.bytes;
+  try {
+    const [, bytes] = /^Max file size +(\d+)/m.exec(Deno.readTextFileSync("/proc/self/limits")) ??
+      [];
+    limit = { bytes: Number(bytes ?? Infinity), readAt: now };
+  } catch {
+    limit = { bytes: limit.bytes, readAt: now };
+  }
+  return limit.bytes;
+}

@@ -1,0 +1,248 @@
+/**
+ * The format of a coordinator's SQLite store: its header, its tables, and the migration of earlier
+ * formats. Files of other programs are never modified.
+ */
+
+import type { DatabaseSync } from "node:sqlite";
+import { fileReason } from "../../../os/files.ts";
+import { LOAD_BYTES, takeMessages } from "../../../persistent/protocol/loaded_messages.ts";
+import type { Answer } from "../../../persistent/protocol/message_log.ts";
+import type { Message } from "../../../persistent/protocol/messages.ts";
+import { encodeAnswers, encodeMessages } from "../../../persistent/wire/stored_data.ts";
+import { PAGE_BYTES } from "../repair/sqlite_wal.ts";
+import { damagedError, repairCommand, StoreError } from "./sqlite_errors.ts";
+
+/** The path of an in-memory store. */
+export const IN_MEMORY = ":memory:";
+
+/** "mpcm", in the file's header, where the `file` utility and mpcomm look for it. */
+export const APPLICATION_ID = 0x6d70_636d;
+
+/**
+ * A new file has format 3, with a checksum in each row. A file from an earlier version keeps the
+ * tables of format 2. It has the number 3 only while that version would misread it, which is if it
+ * has lost messages or is marked as a backup.
+ */
+export const COMPATIBLE_FORMAT = 2;
+export const LATEST_FORMAT = 3;
+
+/** The format of a copy that is still being written. */
+export const NO_FORMAT = 0;
+
+/** The offsets of the identifying fields in a SQLite file's header. */
+const HEADER = {
+  bytes: 100,
+  writeVersion: 18,
+  pageCount: 28,
+  schemaCookie: 40,
+  version: 60,
+  application: 68,
+} as const;
+/** The write version of a database that has no write-ahead log. */
+const ROLLBACK_JOURNAL = 1;
+const MAGIC = "SQLite format 3\0";
+
+/** Files up to this size are checked when they are opened, which takes less than a second. */
+const CHECKED_BYTES = 256 * 1024 * 1024;
+
+const SCHEMA = `
+  CREATE TABLE store (id TEXT NOT NULL) STRICT;
+  CREATE TABLE members (
+    id TEXT PRIMARY KEY, host TEXT NOT NULL, port INTEGER NOT NULL, state TEXT NOT NULL,
+    session TEXT NOT NULL, cursor INTEGER NOT NULL, offline_since INTEGER
+  ) STRICT, WITHOUT ROWID;
+`;
+
+/**
+ * The additions of format 2. A row holds the data of one commit, since a row per message would
+ * dominate the cost of handling it. Rows are keyed by the number and time of their last message or
+ * answer.
+ */
+const SCHEMA_2 = `
+  CREATE TABLE message_pages (
+    seq INTEGER PRIMARY KEY, at INTEGER NOT NULL, messages BLOB NOT NULL
+  ) STRICT;
+  CREATE TABLE answer_pages (
+    n INTEGER PRIMARY KEY, at INTEGER NOT NULL, answers BLOB NOT NULL
+  ) STRICT;
+  ALTER TABLE members ADD COLUMN queued_request TEXT;
+  ALTER TABLE members ADD COLUMN queued_seq INTEGER;
+  PRAGMA user_version = ${COMPATIBLE_FORMAT};
+`;
+
+/** The additions for a file that is created in format 3. See `row_checksum.ts`. */
+const SCHEMA_3 = `
+  ALTER TABLE message_pages ADD COLUMN checksum INTEGER;
+  ALTER TABLE answer_pages ADD COLUMN checksum INTEGER;
+  ALTER TABLE members ADD COLUMN checksum INTEGER;
+  PRAGMA user_version = ${LATEST_FORMAT};
+`;
+
+/** Tables of at most one row, which earlier versions ignore. A store gets them with its next write. */
+const OPTIONAL_TABLES = `
+  CREATE TABLE IF NOT EXISTS clock (at REAL, up_ms REAL, boot TEXT) STRICT;
+  CREATE TABLE IF NOT EXISTS history (
+    store TEXT NOT NULL, history BLOB NOT NULL, last_seq INTEGER NOT NULL, last_at INTEGER NOT NULL,
+    changed_at INTEGER NOT NULL, is_backup INTEGER NOT NULL, checksum INTEGER
+  ) STRICT;
+  CREATE TABLE IF NOT EXISTS stamp (stamp TEXT NOT NULL) STRICT;
+`;
+
+/** The maximum number of format 1 messages or answers that are merged into one row. */
+const MIGRATED_ROWS = 256;
+
+/**
+ * Whether there is a store at `path`. False if the file is missing or an unfinished store. This
+ * check comes first because SQLite would write into anything that looks like a database. This
+ * process must not have the file open, because closing any descriptor of a file releases the
+ * process's locks on it.
+ *
+ * @throws {StoreError} if the file is something else.
+ */
+export function isStore(path: string): boolean {
+  const header = new Uint8Array(HEADER.bytes);
+  let length = 0;
+  try {
+    const { isFile, size } = Deno.statSync(path);
+    if (!isFile) throw new StoreError(`${path}: not a file`);
+    if (size === 0) return false;
+    using file = Deno.openSync(path);
+    length = file.readSync(header) ?? 0;
+  } catch (error) {
+    if (error instanceof StoreError) throw error;
+    if (error instanceof Deno.errors.NotFound) {
+      refuseMissingFolder(path);
+      return false;
+    }
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+  }
+  const view = new DataView(header.buffer);
+  if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
+    const mayBeStore = Deno.statSync(path).size % PAGE_BYTES === 0;
+    const advice = `; if it was one, ${repairCommand(path)} saves what is left`;
+    throw new StoreError(`${path}: not a coordinator's store${mayBeStore ? advice : ""}`);
+  }
+  if (isUnfinished(view)) return false;
+  if (view.getUint32(HEADER.application) !== APPLICATION_ID) {
+    throw new StoreError(`${path}: the database of another program`);
+  }
+  const version = view.getUint32(HEADER.version);
+  if (version === NO_FORMAT) throw new StoreError(`${path}: an incomplete copy of a store`);
+  if (version > LATEST_FORMAT) {
+    throw new StoreError(`${path}: made by another version of mpcomm`);
+  }
+  return true;
+}
+
+/**
+ * Whether a store's header shows that it has no write-ahead log. The same restriction applies as
+ * for {@linkcode isStore}.
+ */
+export function hasRollbackJournal(path: string): boolean {
+  using file = Deno.openSync(path);
+  const header = new Uint8Array(HEADER.bytes);
+  file.readSync(header);
+  return header[HEADER.writeVersion] === ROLLBACK_JOURNAL;
+}
+
+/** Whether a database has never had a schema, an application id or a version. Setting `auto_vacuum`
+ * commits such a first page, which stays if the disk is too full for the rest. The header of a
+ * database with a write-ahead log proves nothing, since it may be out of date. */
+function isUnfinished(header: DataView): boolean {
+  const fields = [HEADER.schemaCookie, HEADER.version, HEADER.application];
+  return header.getUint8(HEADER.writeVersion) === ROLLBACK_JOURNAL &&
+    header.getUint32(HEADER.pageCount) === 1 &&
+    fields.every((offset) => header.getUint32(offset) === 0);
+}
+
+function refuseMissingFolder(path: string): void {
+  const folder = path.includes("/") ? path.slice(0, path.lastIndexOf("/") + 1) : ".";
+  try {
+    Deno.statSync(folder);
+  } catch (error) {
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+  }
+}
+
+/** Returns the value of a numeric pragma. */
+export function pragma(db: DatabaseSync, name: string): number {
+  return Object.values(db.prepare(`PRAGMA ${name}`).get()!)[0] as number;
+}
+
+export function hasTable(db: DatabaseSync, name: string): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").get(name) !== undefined;
+}
+
+/** Whether the rows of messages, answers and members have checksums. */
+export function hasRowChecksums(db: DatabaseSync): boolean {
+  const query = "SELECT 1 FROM pragma_table_info('members') WHERE name = 'checksum'";
+  return db.prepare(query).get() !== undefined;
+}
+
+/**
+ * Returns the store's format. The header in the file may be older than the one in the write-ahead
+ * log.
+ *
+ * @throws {StoreError} if this version doesn't support the format.
+ */
+export function readFormat(db: DatabaseSync, path: string): number {
+  const format = pragma(db, "user_version");
+  if (format >= 1 && format <= LATEST_FORMAT) return format;
+  throw new StoreError(`${path}: made by another version of mpcomm`);
+}
+
+/**
+ * Initializes an empty database as a store, in the open transaction. Returns whether it was empty.
+ */
+export function createIfEmpty(db: DatabaseSync): boolean {
+  if (db.prepare("SELECT 1 FROM sqlite_schema").get() !== undefined) return false;
+  db.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
+  db.exec(SCHEMA + SCHEMA_2 + SCHEMA_3 + OPTIONAL_TABLES);
+  db.prepare("INSERT INTO store VALUES (?)").run(crypto.randomUUID());
+  return true;
+}
+
+/** Adds the tables that an earlier version's store doesn't have, in the open transaction. */
+export function addOptionalTables(db: DatabaseSync): void {
+  db.exec(OPTIONAL_TABLES);
+}
+
+/** Migrates format 1, which had a row for each message and answer, in the open transaction. */
+export function migrate(db: DatabaseSync): void {
+  db.exec(SCHEMA_2);
+  const selectMessages = db.prepare(`SELECT * FROM messages ORDER BY seq LIMIT ${MIGRATED_ROWS}`);
+  const selectAnswers = db.prepare(`SELECT * FROM answers ORDER BY n LIMIT ${MIGRATED_ROWS}`);
+  const insertMessages = db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)");
+  const insertAnswers = db.prepare("INSERT INTO answer_pages VALUES (?, ?, ?)");
+  // Delete old rows immediately, so that the new ones reuse their space.
+  const deleteMessages = db.prepare("DELETE FROM messages WHERE seq <= ?");
+  const deleteAnswers = db.prepare("DELETE FROM answers WHERE n <= ?");
+  for (;;) {
+    const rows = selectMessages.iterate() as Iterable<unknown> as Iterable<Message>;
+    const messages = takeMessages(rows, 0, MIGRATED_ROWS, LOAD_BYTES);
+    const last = messages.at(-1);
+    if (last === undefined) break;
+    insertMessages.run(last.seq, last.at, encodeMessages(messages));
+    deleteMessages.run(last.seq);
+  }
+  for (;;) {
+    const answers = selectAnswers.all() as unknown as (Answer & { n: number; at: number })[];
+    const last = answers.at(-1);
+    if (last === undefined) break;
+    insertAnswers.run(last.n, last.at, encodeAnswers(answers));
+    deleteAnswers.run(last.n);
+  }
+  db.exec("DROP TABLE messages; DROP TABLE answers");
+}
+
+/** @throws {StoreError} if SQLite finds damage in a small file. */
+export function checkContents(db: DatabaseSync, path: string): void {
+  const { bytes } = db.prepare(
+    "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size",
+  ).get() as { bytes: number };
+  if (bytes > CHECKED_BYTES) return;
+  const { quick_check: found } = db.prepare("PRAGMA quick_check(1)").get() as {
+    quick_check: string;
+  };
+  if (found !== "ok") throw damagedError(path);
+}

@@ -1,0 +1,256 @@
+/**
+ * Detects whether a store's main file and its write-ahead log (WAL) are complete and belong
+ * together. SQLite can't: it opens a main file without its WAL as an older state, and applies any
+ * WAL to any main file.
+ *
+ * So a store has a **stamp**, a row that changes around each checkpoint:
+ *
+ * 1. commit a stamp with a new ID and the state `partial`;
+ * 2. checkpoint, which copies that stamp to the main file;
+ * 3. commit the state `open`, which stays in the WAL.
+ *
+ * The main file alone therefore reads as `partial`. Anything that includes the WAL reads as `open`:
+ * both files together, SQLite's own backups, and a main file that another program has checkpointed.
+ * The stamp in the WAL also names the stamps that its main file may have.
+ */
+
+import { existsSync, statSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { pathToFileURL } from "node:url";
+import { PAGE_BYTES, WAL_MAGIC } from "../repair/sqlite_wal.ts";
+import { type Incompleteness, isNoAccess, mayBeFull, writeError } from "./sqlite_errors.ts";
+import { hasTable, pragma } from "./sqlite_schema.ts";
+import { readMarker } from "./store_marker.ts";
+
+export interface Stamp {
+  readonly id: string;
+  /** The ID in the main file until a checkpoint has copied this stamp. */
+  readonly previous: string;
+  /** `closed` after a clean shutdown. */
+  readonly state: "partial" | "open" | "closed";
+  /**
+   * SQLite's schema cookie when the stamp was written. `.backup` and `VACUUM INTO` give their
+   * copies a different one.
+   */
+  readonly cookie: number;
+}
+
+/** A stamp as a connection reads it, with the database's current schema cookie. */
+export interface SeenStamp extends Stamp {
+  readonly actualCookie: number;
+}
+
+/** The ID of a store that has no stamp. */
+const NO_ID = "0".repeat(16);
+
+/** Stamps have a fixed length, so that SQLite overwrites them in place. */
+const STAMP = /mpcomm stamp (\w{16}) (\w{16}) (partial|open|closed) +(-?\d+)\./;
+
+/** The layout of a WAL: see https://sqlite.org/fileformat.html#the_write_ahead_log. */
+export const WAL = { headerBytes: 32, frameHeaderBytes: 24, salts: 16, frameSalts: 8 } as const;
+
+export function newStampId(): string {
+  return crypto.getRandomValues(new Uint8Array(8)).toHex();
+}
+
+/** Replaces the stamp in the open transaction. */
+export function writeStamp(db: DatabaseSync, { id, previous, state }: Omit<Stamp, "cookie">): void {
+  const cookie = String(pragma(db, "schema_version"));
+  // An UPDATE that changes nothing wouldn't put the page into the WAL.
+  db.exec("DELETE FROM stamp");
+  db.prepare("INSERT INTO stamp VALUES (?)")
+    .run(`mpcomm stamp ${id} ${previous} ${state.padEnd(7)} ${cookie.padStart(11)}.`);
+}
+
+/** Reads the stamp of the store, including its WAL. */
+export function readStamp(db: DatabaseSync): SeenStamp {
+  const actualCookie = pragma(db, "schema_version");
+  const row = hasTable(db, "stamp") ? db.prepare("SELECT stamp FROM stamp").get() : undefined;
+  const stamp = parseStamp(String(row?.stamp)) ??
+    { id: NO_ID, previous: NO_ID, state: "closed", cookie: actualCookie };
+  return { ...stamp, actualCookie };
+}
+
+function parseStamp(text: string): Stamp | null {
+  const [, id, previous, state, cookie] = STAMP.exec(text) ?? [];
+  if (id === undefined) return null;
+  return { id, previous: previous!, state: state as Stamp["state"], cookie: Number(cookie) };
+}
+
+/**
+ * Opens the main file for reading, without its WAL. This takes no locks and doesn't release those
+ * of this process.
+ */
+export function openMainFile(path: string): DatabaseSync {
+  const options = { readOnly: true, defensive: false };
+  const db = new DatabaseSync(`${pathToFileURL(path).href}?immutable=1`, options);
+  // During a checkpoint, the header may count pages that the file doesn't have yet.
+  db.exec("PRAGMA writable_schema = ON");
+  return db;
+}
+
+/**
+ * Opens a store that has a WAL, inside a read transaction. A read-only connection never
+ * checkpoints.
+ *
+ * @param isOneSnapshot No other transaction follows, so the connection avoids writing to the WAL's
+ * index if it can.
+ */
+export function openSnapshot(path: string, timeout: number, isOneSnapshot: boolean): DatabaseSync {
+  const open = (parameters: string, settings: string = ""): DatabaseSync => {
+    using resources = new DisposableStack();
+    const name = `${pathToFileURL(path).href}?${parameters}`;
+    const db = resources.use(new DatabaseSync(name, { readOnly: true, timeout }));
+    db.exec(`${settings} BEGIN; PRAGMA schema_version`);
+    resources.move();
+    return db;
+  };
+  const hasIndex = existsSync(`${path}-shm`);
+  try {
+    // SQLite would mistake an unusable WAL for one that keeps changing, and retry for ten seconds.
+    if (hasIndex && isOneSnapshot && hasUsableWal(path)) return open("readonly_shm=1");
+  } catch {
+    // The index needs an update. Any other error recurs below.
+  }
+  try {
+    // An index that another user has created would lock the owner out.
+    return open(hasIndex || writeError(`${path}-wal`) === null ? "" : "readonly_shm=1");
+  } catch (error) {
+    if (hasIndex || !isNoAccess(error)) throw error;
+  }
+  // No process is using the store, and no index can be created, as in a mounted snapshot. In
+  // exclusive mode, SQLite keeps the index in memory. It can't lock a read-only file for that, so
+  // use a VFS without locks.
+  const vfs = Deno.build.os === "windows" ? "win32-none" : "unix-none";
+  return open(`vfs=${vfs}`, "PRAGMA locking_mode = EXCLUSIVE;");
+}
+
+function hasUsableWal(path: string): boolean {
+  using wal = Deno.openSync(`${path}-wal`);
+  const header = new DataView(readAt(wal, 0, WAL.headerBytes).buffer);
+  return header.getUint32(0) >>> 1 === WAL_MAGIC >>> 1 && header.getUint32(8) === PAGE_BYTES &&
+    hasFrame(wal, WAL.headerBytes);
+}
+
+/** Reads the stamp in the main file alone. */
+export function readMainStamp(path: string): SeenStamp {
+  using db = openMainFile(path);
+  return readStamp(db);
+}
+
+/** Whether SQLite made this file as a copy of a store that was running. `VACUUM INTO` makes a file without
+ * a WAL, and `.backup` counts schema changes from 1. */
+export function isCopyOfRunning(db: DatabaseSync, path: string): boolean {
+  const { state, cookie, actualCookie } = readStamp(db);
+  if (state === "closed" || actualCookie === cookie) return false;
+  return actualCookie < cookie || (walBytes(path) === null && !usesWal(db));
+}
+
+/** Whether a connection is in WAL mode. */
+export function usesWal(db: DatabaseSync): boolean {
+  return db.prepare("PRAGMA journal_mode").get()!.journal_mode === "wal";
+}
+
+/** Returns the size of a store's WAL, or null if there is none. */
+export function walBytes(path: string): number | null {
+  return statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? null;
+}
+
+/**
+ * Returns how the files of a store are incomplete, or null if they aren't. Doesn't modify them. The
+ * result may be wrong while a coordinator checkpoints.
+ *
+ * @param path Without symbolic links, since the WAL is next to the real file.
+ */
+export function findIncompleteness(path: string): Incompleteness | null {
+  if ((walBytes(path) ?? 0) < WAL.headerBytes) return needsMissingWal(path) ? "missing-wal" : null;
+  const main = readMainStamp(path);
+  const first = firstStampInWal(path);
+  const isCopy = main.cookie !== main.actualCookie;
+  if (first !== null && isCopy && first.cookie !== main.actualCookie) return "foreign-wal";
+  const isFirstRelated = first === null || [first.id, first.previous].includes(main.id) ||
+    main.previous === first.id;
+  // If the main file has its stamp on another page, or has none, SQLite doesn't see the WAL's.
+  // Otherwise the latest stamp decides, since readers may have kept the WAL from restarting for
+  // several checkpoints.
+  if (!isFirstRelated && first.page !== stampPageInMain(path)) return "foreign-wal";
+  try {
+    using db = openSnapshot(path, 200, true);
+    const whole = readStamp(db);
+    return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
+  } catch (error) {
+    // Without space for the WAL's index, rely on the first frame.
+    if (mayBeFull(error) && isFirstRelated) return null;
+    throw error;
+  }
+}
+
+function stampPageInMain(path: string): unknown {
+  using db = openMainFile(path);
+  return db.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'stamp'").get()?.rootpage;
+}
+
+/** Whether the main file shows that its latest changes are in a WAL. */
+function needsMissingWal(path: string): boolean {
+  using db = openMainFile(path);
+  const { id, state, cookie, actualCookie } = readStamp(db);
+  if (id === NO_ID) return pragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
+  // After a crash between steps 1 and 3, another program may have finished the checkpoint.
+  return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
+}
+
+/**
+ * Whether the main file proves that it needs no WAL. An earlier version's file can't prove that.
+ *
+ * @param hasRollbackJournal From the file's header.
+ */
+export function isCompleteAlone(path: string, hasRollbackJournal: boolean): boolean {
+  const { id, state } = readMainStamp(path);
+  return id === NO_ID ? hasRollbackJournal : state !== "partial";
+}
+
+/**
+ * Whether an earlier version's store is still as it was created, as its main file is until the
+ * first checkpoint. In format 2, the first thing in the WAL is the table `clock`. In format 1, a
+ * store that has never had a member is identical, byte for byte.
+ */
+export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
+  if (hasTable(db, "clock")) return false;
+  const isFormat1 = pragma(db, "user_version") === 1;
+  const tables = isFormat1 ? ["messages", "answers"] : ["message_pages", "answer_pages"];
+  return ["members", ...tables]
+    .every((table) => db.prepare(`SELECT 1 FROM ${table}`).get() === undefined);
+}
+
+/**
+ * Returns the stamp in the first frame. Step 3 restarts the WAL, so a store's WAL usually starts
+ * with one.
+ */
+function firstStampInWal(path: string): (Stamp & { readonly page: number }) | null {
+  using file = Deno.openSync(`${path}-wal`);
+  if (!hasFrame(file, WAL.headerBytes)) return null;
+  const header = readAt(file, 0, WAL.headerBytes + WAL.frameHeaderBytes);
+  const pageBytes = Math.min(65_536, new DataView(header.buffer).getUint32(8));
+  const page = readAt(file, header.length, pageBytes);
+  // A table leaf with one cell of a stamp's length can't be a message that quotes a stamp.
+  const isOneRow = page[0] === 0x0d && page[3] === 0 && page[4] === 1;
+  const cell = isOneRow ? page.subarray(new DataView(page.buffer).getUint16(5)) : null;
+  const stamp = cell !== null && cell.length < 80
+    ? parseStamp(new TextDecoder().decode(cell))
+    : null;
+  return stamp && { ...stamp, page: new DataView(header.buffer).getUint32(WAL.headerBytes) };
+}
+
+/** Whether a frame of the WAL's current generation starts at this offset. */
+export function hasFrame(wal: Deno.FsFile, offset: number): boolean {
+  const salts = readAt(wal, WAL.salts, 8).toHex();
+  return salts !== "0".repeat(16) && readAt(wal, offset + WAL.frameSalts, 8).toHex() === salts;
+}
+
+/** Bytes beyond the end are zero. */
+function readAt(file: Deno.FsFile, offset: number, length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  file.seekSync(offset, Deno.SeekMode.Start);
+  file.readSync(bytes);
+  return bytes;
+}

@@ -1,0 +1,167 @@
+/**
+ * A small marker file next to a store that records the store's progress. Copying an old store over
+ * the current one looks like a restart, except that the store is then behind its marker.
+ *
+ * The marker is written after the commit that it describes, so it is never ahead of its own store.
+ * A missing, stale or damaged marker proves nothing.
+ */
+
+import { realpathSync } from "node:fs";
+import { crc32 } from "node:zlib";
+import { fileReason } from "../../../os/files.ts";
+import {
+  type Epoch,
+  type Loss,
+  relate,
+  type StoreHistory,
+  withEpoch,
+} from "../../../persistent/protocol/store_history.ts";
+
+const FORMAT = 1;
+
+/** The marker is padded to a fixed size and overwritten in place, which needs no free space. */
+const MARKER_BYTES = 2048;
+
+/** How many of the latest epochs a marker has. */
+const MARKER_EPOCHS = 8;
+
+/** The minimum time between two writes. */
+const WRITE_INTERVAL_MS = 100;
+
+export interface StoreProgress {
+  readonly store: string;
+  readonly history: StoreHistory;
+  readonly lastSeq: number;
+  /** When a request last changed a membership, or 0 if that is unknown. */
+  readonly changedAt: number;
+}
+
+export interface StoreMarker {
+  readonly store: string;
+  /** The store's names before its restores. */
+  readonly formerNames: readonly string[];
+  readonly epochs: readonly Epoch[];
+  readonly lastSeq: number;
+  readonly changedAt: number;
+  /** The stamp of a checkpoint in progress with nothing committed after it. Otherwise null. */
+  readonly checkpoint: string | null;
+}
+
+/** Reads the marker of the store at `path`. Returns null if it is missing or unreadable. */
+export function readMarker(path: string): StoreMarker | null {
+  try {
+    const markerPath = `${realpathSync(path)}-marker`;
+    const { isFile, size } = Deno.statSync(markerPath);
+    if (!isFile || size > MARKER_BYTES) return null;
+    const [json = "", checksum] = Deno.readTextFileSync(markerPath).split("\n");
+    if (checksum !== String(crc32(json))) return null;
+    const { format, ...marker } = JSON.parse(json);
+    return format === FORMAT ? marker : null;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Returns what a store has lost since a marker was written, or null if it isn't behind the marker.
+ */
+export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | null {
+  const { store, history, lastSeq, changedAt } = progress;
+  const formerNames = history.restores.map((restore) => restore.store);
+  if (formerNames.includes(marker.store)) return null; // The marker is stale.
+  // The marker is compared like the log of a member that has every message.
+  const epochs = withEpoch(history.epochs, { id: "next", after: lastSeq });
+  const relation = relate(
+    { store: marker.store, logged: marker.lastSeq, epochs: marker.epochs, isMember: true },
+    { store, history: { ...history, epochs } },
+  );
+  const isRenamed = [store, ...formerNames].some((name) => marker.formerNames.includes(name));
+  if (marker.store !== store && !isRenamed) return null; // It describes another store.
+  const after = relation.type === "diverged" ? Math.min(relation.loss.after, lastSeq) : lastSeq;
+  const isBehind = marker.store !== store || after < marker.lastSeq || changedAt < marker.changedAt;
+  return isBehind ? { after, upTo: Math.max(after, marker.lastSeq) } : null;
+}
+
+/**
+ * Maintains the marker of a running store. It never syncs, since after a power failure the marker
+ * is merely stale.
+ */
+export class MarkerWriter {
+  readonly #path: string;
+  readonly #onWarning: (reason: string) => void;
+  #progress: StoreProgress;
+  #checkpoint: string | null = null;
+  #writtenAt = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #hasWarned = false;
+
+  /**
+   * Writes the initial marker.
+   *
+   * @param path The store's path, without symbolic links.
+   * @param onWarning Called once if the marker can't be written.
+   */
+  constructor(path: string, progress: StoreProgress, onWarning: (reason: string) => void) {
+    this.#path = `${path}-marker`;
+    this.#onWarning = onWarning;
+    this.#progress = copyProgress(progress);
+    this.#write();
+  }
+
+  /** Records the committed progress, and schedules a write. */
+  update(progress: StoreProgress): void {
+    const { lastSeq, changedAt, history } = this.#progress;
+    const isSame = progress.lastSeq === lastSeq && progress.changedAt === changedAt &&
+      progress.history === history;
+    if (isSame) return;
+    this.#progress = copyProgress(progress);
+    this.#timer ??= setTimeout(
+      () => this.#write(),
+      Math.max(0, this.#writtenAt + WRITE_INTERVAL_MS - performance.now()),
+    );
+  }
+
+  /** Writes {@linkcode Marker.checkpoint} immediately. */
+  noteCheckpoint(id: string | null): void {
+    this.#checkpoint = id;
+    this.#write();
+  }
+
+  /** Writes any pending update. */
+  flush(): void {
+    if (this.#timer !== undefined) this.#write();
+  }
+
+  #write(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#writtenAt = performance.now();
+    const { store, history, lastSeq, changedAt } = this.#progress;
+    const marker: StoreMarker = {
+      store,
+      formerNames: history.restores.map((restore) => restore.store),
+      epochs: history.epochs.slice(-MARKER_EPOCHS),
+      lastSeq,
+      changedAt,
+      checkpoint: this.#checkpoint,
+    };
+    const json = JSON.stringify({ format: FORMAT, ...marker });
+    const bytes = new TextEncoder().encode(`${json}\n${crc32(json)}\n`.padEnd(MARKER_BYTES));
+    try {
+      using file = Deno.openSync(this.#path, { write: true, create: true });
+      for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+      if (file.statSync().size > bytes.length) file.truncateSync(bytes.length);
+    } catch (error) {
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+      this.#onWarning(
+        `${this.#path}: ${fileReason(error)}; without this file, only members that have lost ` +
+          "messages notice if an older copy replaces the store",
+      );
+    }
+  }
+}
+
+function copyProgress({ store, history, lastSeq, changedAt }: StoreProgress): StoreProgress {
+  return { store, history, lastSeq, changedAt };
+}

@@ -1,0 +1,38 @@
+/** The result type shared by the gossip checkers. */
+
+import type { ViolationLocation } from "../../history/violation_location.ts";
+import {
+  type GossipProperty,
+  type NodeRun,
+  rumorKey,
+  type SaidRumor,
+} from "../history/gossip_history.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+
+export interface GossipViolation {
+  readonly property: GossipProperty;
+  /** One sentence without a full stop. */
+  readonly witness: string;
+  /** Where in the run to look. */
+  readonly place: ViolationLocation;
+}
+
+export function formatRumor({ origin, run, seq }: SaidRumor): string {
+  return `rumor ${seq} of node ${origin} (process ${run})`;
+}
+
+export function processKey({ node, run }: NodeRun): string {
+  return `${node}.${run}`;
+}
+
+/**
+ * Returns the location of a violation that concerns a rumor. A null `at` means when the rumor was
+ * created.
+ */
+export function rumorLocation(
+  rumor: SaidRumor,
+  processes: readonly ProcessId[],
+  at: Millis | null,
+): ViolationLocation {
+  return { message: rumorKey(rumor), processes, at };
+}

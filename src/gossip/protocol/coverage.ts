@@ -1,0 +1,32 @@
+/** The code paths of the gossip protocol that simulation campaigns must cover. */
+
+import { CoveragePoint } from "../../base/coverage.ts";
+
+export const GOSSIP_COVERAGE_POINTS = {
+  gapSkipped: new CoveragePoint("a node skipped the oldest gap in the rumors that it had seen"),
+  listFull: new CoveragePoint("a node dropped a rumor because its list was full"),
+  supplyCut: new CoveragePoint("a node was missing more than fits into one supply"),
+  askedAnother: new CoveragePoint("no supply arrived, and another node was asked"),
+  askedBack: new CoveragePoint("a node that received a digest was missing rumors itself"),
+  hotTooLong: new CoveragePoint("a rumor was hot for the longest time allowed"),
+  requestedAgain: new CoveragePoint("a large rumor didn't arrive, and was requested again"),
+  leftUnconfirmed: new CoveragePoint("a node left although its last rumors were unconfirmed"),
+  leftUnacknowledged: new CoveragePoint(
+    "a node left although too few had acknowledged its departure",
+  ),
+  refuted: new CoveragePoint("a node refuted that it was suspect or dead"),
+  nameReclaimed: new CoveragePoint("a node took its name back from a process that was gone"),
+  disputed: new CoveragePoint("nodes disagreed on whether another was dead"),
+  contactRetried: new CoveragePoint("a node retried a contact that had gone down"),
+  expired: new CoveragePoint("a suspicion timed out"),
+  memberForgotten: new CoveragePoint(
+    "a node evicted a member that was down, to make room for another",
+  ),
+  refused: new CoveragePoint("a confirmed refusal ended a suspicion early"),
+  refusalDisproved: new CoveragePoint("a node whose port had refused was reached after all"),
+  relayed: new CoveragePoint("a node answered a ping that was sent for another"),
+  updateDropped: new CoveragePoint("the queue of membership updates overflowed"),
+  inquired: new CoveragePoint("a missing receipt was requested"),
+  pulled: new CoveragePoint("a node in push mode was pulled, and pulled back"),
+  late: new CoveragePoint("a process noticed that it had been paused"),
+};

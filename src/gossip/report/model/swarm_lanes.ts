@@ -1,0 +1,98 @@
+/** Lays out a gossip network as timeline lanes. Doesn't use the DOM. */
+
+import { rumorKey } from "../../history/gossip_history.ts";
+import type { GossipSwarmReport } from "../gossip_swarm_report.ts";
+import {
+  type LocatedViolation,
+  locateViolations,
+  violationMarks,
+  violationRules,
+} from "../../../report/model/lanes/violation_marks.ts";
+import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
+import { bar, type LaneItems, type LaneMark } from "../../../report/model/lanes/lane_items.ts";
+import { formatAt, processColor } from "../../../report/model/formats.ts";
+
+/** The maximum number of nodes that get a lane. */
+export const LANES_MAX = 60;
+
+/**
+ * Returns everything that the timeline draws.
+ *
+ * @param selected The index of the selected rumor, or null.
+ */
+export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): LaneItems {
+  const { nodes, faults, durationMs, incarnations, healedAt, settledAt } = swarm;
+  const links = linkFaults(faults, nodes, durationMs);
+  const laneOf = (node: number) => node + links.lanes.length;
+  const isVisible = (node: number | null) => node === null || node < LANES_MAX;
+  const violations = swarmViolations(swarm);
+  const visibleFaults = faults.filter(({ process }) => isVisible(process));
+  return {
+    lanes: [...links.lanes, ...nodes.slice(0, LANES_MAX)],
+    bars: [
+      ...processFaults(visibleFaults, nodes, laneOf, durationMs),
+      ...links.bars,
+      ...incarnations.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
+        bar({
+          kind: "up",
+          lane: laneOf(node),
+          from,
+          to,
+          top: 0.28,
+          bottom: 0.72,
+          fill: processColor(node),
+          opacity: 0.5,
+          tip: `${nodes[node]} was up\n${formatAt(from)} to ${formatAt(to)}`,
+        })
+      ),
+    ],
+    marks: [...rumorMarks(swarm, selected), ...violationMarks(violations, (node) => node)]
+      .filter(({ lane }) => isVisible(lane))
+      .map((mark) => ({ ...mark, lane: laneOf(mark.lane) })),
+    lines: [],
+    rules: [
+      ...phaseRules(healedAt, settledAt),
+      ...violationRules(violations),
+    ],
+  };
+}
+
+/** Returns the violations that can be located on the timeline. */
+export function swarmViolations({ run, rumors }: GossipSwarmReport): LocatedViolation[] {
+  return locateViolations(
+    run,
+    rumors.map((rumor) => ({
+      key: rumorKey({ ...rumor, origin: rumor.node }),
+      sentAt: rumor.startedAt,
+      arrivals: rumor.hearings,
+    })),
+  );
+}
+
+/**
+ * Marks where rumors start and where the selected one is heard. `lane` is still a node number here.
+ */
+function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | null): LaneMark[] {
+  const rumor = selected === null ? undefined : rumors[selected];
+  const started = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
+    ({ node, seq, startedAt }): LaneMark => ({
+      lane: node,
+      at: startedAt,
+      y: 0.5,
+      symbol: "tick",
+      isFilled: true,
+      color: "var(--fg)",
+      tip: `${nodes[node]} started its rumor ${seq}\n${formatAt(startedAt)}`,
+    }),
+  );
+  const heard = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({
+    lane: node,
+    at,
+    y: 0.5,
+    symbol: "circle",
+    isFilled: true,
+    color: "var(--fg)",
+    tip: `${nodes[node]} heard it\n${formatAt(at)}`,
+  }));
+  return [...started, ...heard];
+}

@@ -1,0 +1,62 @@
+/** Lists the steps of a gossip run for the stepper. Doesn't use the DOM. */
+
+import { formatSpan } from "../../../report/model/formats.ts";
+import { simulationSteps } from "../../../report/model/steps/fault_steps.ts";
+import type { Step } from "../../../report/model/steps/step.ts";
+import type { GossipSwarmReport, PeerUpdate, RumorSpread } from "../gossip_swarm_report.ts";
+import { swarmViolations } from "./swarm_lanes.ts";
+
+/**
+ * Returns the steps in time order.
+ *
+ * @param selected The index of the selected rumor, or null for all rumors.
+ */
+export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): Step[] {
+  const { nodes, rumors, peerUpdates } = swarm;
+  const shown = selected === null ? rumors : rumors.slice(selected, selected + 1);
+  const protocolSteps = [
+    ...shown.flatMap((rumor) => rumorSteps(rumor, nodes)),
+    ...(selected === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
+  ];
+  return simulationSteps(swarm, protocolSteps, swarmViolations(swarm), nodes);
+}
+
+function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
+  const { node: origin, seq, text, startedAt, hearings, halfAt, allAt } = rumor;
+  const name = `${nodes[origin]}'s rumor ${seq}`;
+  const started: Step = {
+    at: startedAt,
+    processes: [origin],
+    kind: "normal",
+    text: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
+  };
+  const reached = (at: number) =>
+    at === allAt
+      ? "; now all live nodes have"
+      : at === halfAt
+      ? "; now half of the live nodes have"
+      : "";
+  // Skip the origin's own hearing, which coincides with the start.
+  const others = hearings.filter(([node, at]) => node !== origin || at > startedAt);
+  return [
+    started,
+    ...others.map(([node, at, isSupplied]): Step => ({
+      at,
+      processes: [node, origin],
+      kind: "routine",
+      text: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${name}${
+        isSupplied ? " by anti-entropy" : ""
+      } after ${formatSpan(at - startedAt)}${reached(at)}`,
+    })),
+  ];
+}
+
+/** Marking a node as down ranks higher than marking it as up, whether or not it is correct. */
+function peerUpdateStep([at, node, other, isUp]: PeerUpdate, nodes: readonly string[]): Step {
+  return {
+    at,
+    processes: [node, other],
+    kind: isUp ? "routine" : "normal",
+    text: `${nodes[node]} marked ${nodes[other]} as ${isUp ? "up" : "down"}`,
+  };
+}

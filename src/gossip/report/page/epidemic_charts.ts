@@ -1,0 +1,256 @@
+/** Charts of an epidemic's progress by cycle, with one curve for each k. */
+
+import * as Plot from "@observablehq/plot";
+import { logPosition } from "../../../report/model/lanes/lane_items.ts";
+import {
+  capitalize,
+  formatCount,
+  formatPercent,
+  processColor,
+} from "../../../report/model/formats.ts";
+import { h } from "../../../report/page/elements.ts";
+import { DASHES } from "../../../report/page/labels.ts";
+import { createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { omittedNote } from "../../../report/page/simulated/run_verdict.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
+import { lineIcon } from "../../../report/page/simulated/icons.ts";
+import type { EpidemicRow, EpidemicTable } from "../gossip_report.ts";
+
+/** The maximum number of curves in a chart: one per colour. */
+const CURVES_MAX = 8;
+/** More labels would overlap. */
+const LABELS_MAX = 5;
+
+/** The quantity that one chart plots. */
+interface ChartSpec {
+  readonly title: string;
+  readonly caption: string;
+  readonly valueAt: (row: EpidemicRow, cycle: number) => number;
+  /** Returns the 5th and 95th percentiles over the trials; null if the chart has no band. */
+  readonly band: ((row: EpidemicRow, cycle: number) => readonly [low: number, high: number]) | null;
+  readonly isLog: boolean;
+}
+
+const CHARTS: readonly ChartSpec[] = [
+  {
+    title: "Nodes that have heard it",
+    caption: "mean of the trials; the shaded band contains 90 % of them",
+    valueAt: ({ curve }, cycle) => curve.heard[cycle]!,
+    band: ({ curve }, cycle) => [curve.low[cycle]!, curve.high[cycle]!],
+    isLog: false,
+  },
+  {
+    title: "Nodes that haven't heard it yet",
+    caption: "logarithmic scale; each curve ends at the residue, unless that is 0",
+    valueAt: ({ curve }, cycle) => 1 - curve.heard[cycle]!,
+    band: null,
+    isLog: true,
+  },
+  {
+    title: "Nodes that are spreading it",
+    caption: "mean of the trials",
+    valueAt: ({ curve }, cycle) => curve.spreading[cycle]!,
+    band: null,
+    isLog: false,
+  },
+];
+
+export function epidemicCharts(table: EpidemicTable): HTMLElement[] {
+  return CHARTS.map((spec) => epidemicChart(table, spec));
+}
+
+interface CurvePoint {
+  readonly k: number;
+  readonly cycle: number;
+  readonly share: number;
+  readonly low: number;
+  readonly high: number;
+}
+
+/** The smallest share on the logarithmic scale: one node in ten million. */
+const SHARE_MIN = 1e-7;
+
+function curvePoints(
+  { rows }: EpidemicTable,
+  { valueAt, band, isLog }: ChartSpec,
+): CurvePoint[] {
+  return rows.flatMap((row) =>
+    row.curve.heard.flatMap((_, cycle) => {
+      const share = valueAt(row, cycle);
+      if (isLog && share < SHARE_MIN) return [];
+      const [low, high] = band?.(row, cycle) ?? [share, share];
+      return [{ k: row.k, cycle, share, low, high }];
+    })
+  );
+}
+
+/** Returns a note if the curves cover only some of the trials. */
+function partialTrialsNote(rows: readonly EpidemicRow[]): string {
+  const partial = rows.find(({ curve, trials }) => curve.trials < trials);
+  return partial === undefined
+    ? ""
+    : ` Only the first ${formatCount(partial.curve.trials)} trials are shown.`;
+}
+
+/** Returns at most `max` evenly spaced items, including the first and the last. */
+function sampleEvenly<T>(items: readonly T[], max: number): T[] {
+  if (items.length <= max) return [...items];
+  return Array.from(
+    { length: max },
+    (_, i) => items[Math.round(i * (items.length - 1) / (max - 1))]!,
+  );
+}
+
+/** Whether the curve reaches zero, to the report's precision of six digits. */
+function leavesScale({ curve }: EpidemicRow): boolean {
+  return 1 - curve.heard.at(-1)! < SHARE_MIN;
+}
+
+/** Returns a note about curves that drop off the logarithmic scale. */
+function offScaleNote(rows: readonly EpidemicRow[]): string {
+  const ks = rows.filter(leavesScale).map(({ k }) => k);
+  return ks.length === 0
+    ? ""
+    : `, which this scale can't show. With k = ${
+      ks.join(", ")
+    } (↓), all nodes heard it in the end, ` +
+      "or all but 0.0001 %";
+}
+
+/** A label at the end of a curve. Curves that end close together share one. */
+interface EndLabel extends CurvePoint {
+  readonly name: string;
+}
+
+/** The size of a label, in pixels. */
+const LABEL_SIZE = { width: 60, height: 14 } as const;
+
+/** Labels the ends of the curves, merging labels that would overlap. */
+function endLabels(
+  points: readonly CurvePoint[],
+  rows: readonly EpidemicRow[],
+  toPixels: (point: CurvePoint) => { readonly x: number; readonly y: number },
+): EndLabel[] {
+  const labels: EndLabel[] = [];
+  for (const point of new Map(points.map((point) => [point.k, point])).values()) {
+    const mark = rows.some((row) => row.k === point.k && leavesScale(row)) ? " ↓" : "";
+    const { x, y } = toPixels(point);
+    const near = labels.findIndex((other) => {
+      const position = toPixels(other);
+      return Math.abs(position.x - x) < LABEL_SIZE.width &&
+        Math.abs(position.y - y) < LABEL_SIZE.height;
+    });
+    if (near < 0) labels.push({ ...point, name: `k = ${point.k}${mark}` });
+    else labels[near] = { ...labels[near]!, name: `${labels[near]!.name}, ${point.k}${mark}` };
+  }
+  return labels;
+}
+
+const HEIGHT = 260;
+const MARGIN = { left: 64, right: 56, top: 14, bottom: 44 } as const;
+
+function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
+  const table = { ...fullTable, rows: sampleEvenly(fullTable.rows, CURVES_MAX) };
+  const points = curvePoints(table, spec);
+  const cycles = Math.max(1, ...points.map(({ cycle }) => cycle));
+  const ks = table.rows.map(({ k }) => k);
+  const { isLog } = spec;
+  // Leave room for a label at the lowest end.
+  const min = Math.min(0.1, ...points.map(({ share }) => share)) / 1.6;
+  const domain: [number, number] = [min, 1];
+  const pixelScale = (width: number) => ({ cycle, share }: CurvePoint) => ({
+    x: cycle * (width - MARGIN.left - MARGIN.right) / cycles,
+    y: logPosition(share, domain, HEIGHT - MARGIN.top - MARGIN.bottom),
+  });
+  const caption = `${spec.caption}${isLog ? offScaleNote(table.rows) : ""}`;
+  const chart = createChart({
+    title: spec.title,
+    description: `${table.title}: a curve for each k from ${ks[0]} to ${ks.at(-1)}; ${caption}`,
+    draw: (width) =>
+      Plot.plot({
+        width,
+        height: HEIGHT,
+        style: PLOT_STYLE,
+        marginLeft: MARGIN.left,
+        marginRight: MARGIN.right,
+        marginTop: MARGIN.top,
+        marginBottom: MARGIN.bottom,
+        x: { domain: [0, cycles], label: "cycle", ticks: 6 },
+        y: isLog
+          ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatPercent }
+          : { label: null, grid: true, ticks: 5, tickFormat: formatPercent },
+        marks: [
+          ...ks.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, spec)),
+          Plot.text(
+            isLog && ks.length <= LABELS_MAX
+              ? endLabels(points, table.rows, pixelScale(width))
+              : [],
+            {
+              x: "cycle",
+              y: "share",
+              dx: 6,
+              textAnchor: "start",
+              lineAnchor: "middle",
+              stroke: "var(--bg)",
+              strokeWidth: 3,
+              // The curve's colour is too light for text.
+              text: "name",
+              fill: "var(--fg)",
+            },
+          ),
+          Plot.tip(
+            points,
+            Plot.pointer({
+              x: "cycle",
+              y: "share",
+              fill: "var(--panel)",
+              stroke: "var(--line)",
+              title: ({ k, cycle, share }) => `k = ${k}, cycle ${cycle}: ${formatPercent(share)}`,
+            }),
+          ),
+        ],
+      }),
+    legend: h(
+      "div",
+      {},
+      createLegend(
+        ks.map((k, i) => ({
+          icon: lineIcon(processColor(i), DASHES[i % DASHES.length]!),
+          text: `k = ${k}`,
+        })),
+      ),
+      omittedNote(fullTable.rows.length - ks.length, "curves"),
+      h(
+        "p",
+        { class: "legend muted" },
+        `${capitalize(caption)}.${partialTrialsNote(fullTable.rows)}`,
+      ),
+    ),
+    table: () =>
+      dataTable(spec.title, ["cycle", ...ks.map((k) => `k = ${k}`)], [
+        ...Array.from({ length: cycles + 1 }, (_, cycle) => [
+          String(cycle),
+          ...table.rows.map((row) =>
+            cycle < row.curve.heard.length ? formatPercent(spec.valueAt(row, cycle)) : "–"
+          ),
+        ]),
+      ]),
+  });
+  return chart.element;
+}
+
+function curve(points: readonly CurvePoint[], i: number, { band }: ChartSpec): Plot.Markish[] {
+  const stroke = processColor(i);
+  return [
+    ...(band === null ? [] : [
+      Plot.areaY(points, { x: "cycle", y1: "low", y2: "high", fill: stroke, fillOpacity: 0.14 }),
+    ]),
+    Plot.line(points, {
+      x: "cycle",
+      y: "share",
+      stroke,
+      strokeWidth: 2,
+      ...(i % DASHES.length === 0 ? {} : { strokeDasharray: DASHES[i % DASHES.length]! }),
+    }),
+  ];
+}

@@ -1,0 +1,234 @@
+/** The page content for a simulated gossip network: uptime, faults and the spread of rumors. */
+
+import * as Plot from "@observablehq/plot";
+import { plural } from "../../../base/plural.ts";
+import type { GossipSwarmReport, RumorSpread } from "../gossip_swarm_report.ts";
+import { LANES_MAX, swarmLanes, swarmViolations } from "../model/swarm_lanes.ts";
+import { swarmSteps } from "../model/swarm_steps.ts";
+import {
+  formatAt,
+  formatOptionalAt,
+  formatPercent,
+  formatSpan,
+} from "../../../report/model/formats.ts";
+import type { Child } from "../../../report/page/elements.ts";
+import { h } from "../../../report/page/elements.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import {
+  createLegend,
+  FAULT_LEGEND,
+  violationLegend,
+  violationLinks,
+} from "../../../report/page/simulated/legend.ts";
+import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
+import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
+import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
+
+export function swarmElements(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
+  const { rumors, rumorsOmitted, nodes } = swarm;
+  const selector = createDropdown(
+    "Rumor",
+    "all",
+    rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatAt(rumor.startedAt)}`),
+    () => {
+      spread.redraw();
+      lanes.redraw();
+      const rumor = rumors[selector.value ?? -1];
+      if (rumor !== undefined) lanes.show(rumor.startedAt);
+      details.textContent = rumor === undefined ? "" : describeSpread(rumor, nodes);
+    },
+  );
+  const details = h("output", { class: "chosen" });
+  const spread = spreadChart(swarm, selector);
+  const speed = speedChart(swarm);
+  const lanes = lanesChart(swarm, selector, [spread, speed]);
+  return [
+    ...runVerdict(swarm.run, summary, violationLinks(swarmViolations(swarm), selector, lanes)),
+    nodes.length > LANES_MAX ? omittedNote(nodes.length - LANES_MAX, "nodes") : null,
+    omittedNote(rumorsOmitted, "rumors"),
+    rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
+    rumors.length === 0 ? null : spread.element,
+    rumors.length === 0 ? null : speed.element,
+    lanes.element,
+  ];
+}
+
+function rumorName({ node, seq, text }: RumorSpread, nodes: readonly string[]): string {
+  return `${nodes[node]}'s rumor ${seq}${text === "" ? "" : ` (${text.slice(0, 24)})`}`;
+}
+
+function describeSpread(
+  { hearings, startedAt, halfAt, allAt }: RumorSpread,
+  nodes: readonly string[],
+): string {
+  const byOthers = new Set(hearings.map(([node]) => node)).size - 1;
+  const half = halfAt === null
+    ? "never by half of the live nodes"
+    : `by half of the live nodes after ${formatSpan(halfAt - startedAt)}`;
+  const all = allAt === null ? "never by all" : `by all after ${formatSpan(allAt - startedAt)}`;
+  return `Heard by ${Math.max(0, byOthers)} of ${
+    plural(nodes.length - 1, "other node")
+  }: ${half}, ${all}.`;
+}
+
+interface SpreadPoint {
+  readonly rumor: number;
+  readonly at: number;
+  readonly share: number;
+}
+
+function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
+  const { rumors, nodes, durationMs, healedAt } = swarm;
+  const points: SpreadPoint[] = rumors.flatMap(({ steps }, rumor) => {
+    const curve = steps.map(([at, heard, up]) => ({ rumor, at, share: up === 0 ? 0 : heard / up }));
+    const last = curve.at(-1);
+    return last === undefined ? [] : [...curve, { ...last, at: durationMs }];
+  });
+  const draw = (width: number) => {
+    const { value } = selector;
+    const isSelected = ({ rumor }: SpreadPoint) => rumor === value;
+    return Plot.plot({
+      width,
+      height: 280,
+      style: PLOT_STYLE,
+      marginLeft: 56,
+      marginTop: 26,
+      marginBottom: 42,
+      marginRight: 14,
+      x: { domain: [0, durationMs / 1000], label: "time in seconds" },
+      y: {
+        domain: [0, 1],
+        grid: true,
+        tickFormat: formatPercent,
+        label: null,
+        ticks: 5,
+      },
+      marks: [
+        Plot.ruleX([healedAt / 1000], { stroke: "var(--muted)", strokeDasharray: "4 3" }),
+        Plot.text([healedAt / 1000], {
+          x: (at: number) => at,
+          text: () => "faults end",
+          frameAnchor: "top",
+          dy: -14,
+          fill: "var(--muted)",
+        }),
+        Plot.line(points, {
+          x: ({ at }) => at / 1000,
+          y: "share",
+          z: "rumor",
+          curve: "step-after",
+          stroke: "var(--s0)",
+          strokeOpacity: value === null ? 0.5 : 0.15,
+          strokeWidth: 1.3,
+        }),
+        Plot.line(points.filter(isSelected), {
+          x: ({ at }) => at / 1000,
+          y: "share",
+          curve: "step-after",
+          stroke: "var(--s1)",
+          strokeWidth: 3,
+        }),
+        Plot.tip(
+          points,
+          Plot.pointer({
+            x: ({ at }) => at / 1000,
+            y: "share",
+            fill: "var(--panel)",
+            stroke: "var(--line)",
+            title: ({ rumor, at, share }) =>
+              `${rumorName(rumors[rumor]!, nodes)}\n${formatAt(at)}: ${Math.round(100 * share)} %`,
+          }),
+        ),
+      ],
+    });
+  };
+  return createChart({
+    title: "How far each rumor spread: share of the live nodes",
+    description:
+      `${plural(rumors.length, "rumor")}, one curve each: the share of the live nodes that ` +
+      "had heard it; a restarted node has heard nothing",
+    draw,
+    table: () =>
+      dataTable(
+        "Rumors",
+        ["rumor", "started", "heard by", "half after", "all after"],
+        rumors.map((rumor) => [
+          rumorName(rumor, nodes),
+          formatAt(rumor.startedAt),
+          String(new Set(rumor.hearings.map(([node]) => node)).size),
+          ...[rumor.halfAt, rumor.allAt].map((at) =>
+            at === null ? "–" : formatSpan(at - rumor.startedAt)
+          ),
+        ]),
+      ),
+  });
+}
+
+function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Chart {
+  const all = rumors.filter(({ allAt }) => allAt !== null).length;
+  return durationsChart({
+    title: "How fast each rumor spread",
+    durationMs,
+    markedAt: healedAt,
+    xLabel: "started at, in seconds",
+    yLabel: "heard after, in milliseconds",
+    description:
+      `For each of ${plural(rumors.length, "rumor")}, how long it took until half of the ` +
+      `live nodes had heard it, and until all had; ${all} got that far`,
+    durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
+    legend: processLegend(["half of the live nodes had heard it", "all live nodes had heard it"]),
+  });
+}
+
+/** Returns how long the rumor took to reach half and all of the nodes, where it did. */
+function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): Duration[] {
+  const { startedAt, halfAt, allAt } = rumor;
+  const toDuration = (until: number | null, share: "half" | "all"): Duration[] =>
+    until === null ? [] : [{
+      at: startedAt,
+      tookMs: until - startedAt,
+      shape: share === "half" ? 0 : 1,
+      isFilled: true,
+      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(until - startedAt)}`,
+    }];
+  return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
+}
+
+function lanesChart(swarm: GossipSwarmReport, selector: Dropdown, linkedCharts: readonly Chart[]) {
+  const { durationMs, nodes, faults, incarnations } = swarm;
+  return createTimeline({
+    title: "Uptime and faults",
+    durationMs,
+    initialWindow: null,
+    items: () => swarmLanes(swarm, selector.value),
+    steps: () => swarmSteps(swarm, selector.value),
+    names: nodes,
+    linkedCharts,
+    description:
+      `${plural(nodes.length, "node")}, one lane each: uptime, faults, and when the node ` +
+      "started a rumor",
+    legend: createLegend([
+      { icon: ICONS.running, text: "up" },
+      { icon: ICONS.tick, text: "starts a rumor" },
+      { icon: ICONS.dot, text: "hears the selected rumor" },
+      ...FAULT_LEGEND,
+      ...violationLegend(swarmViolations(swarm)),
+    ]),
+    table: () =>
+      h(
+        "div",
+        {},
+        faultTable(faults, nodes),
+        dataTable(
+          "Processes",
+          ["node", "up from", "to"],
+          incarnations.map((
+            { node, from, to },
+          ) => [nodes[node]!, formatAt(from), formatOptionalAt(to)]),
+        ),
+      ),
+  });
+}

@@ -1,0 +1,62 @@
+/** Simulates the user of a node, who starts rumors at random times. */
+
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+
+/** Characters of one, two, three and four bytes in UTF-8. */
+const FILLERS = ["o", "é", "–", "🙂"] as const;
+
+interface Node {
+  readonly self: number;
+  say(text: string): void;
+}
+
+export class SimulatedGossipUser {
+  readonly #options: GossipSimulationOptions;
+  readonly #time: VirtualTime;
+  readonly #random: Random;
+  readonly #node: Node;
+  #rumorCount = 0;
+
+  constructor(options: GossipSimulationOptions, time: VirtualTime, random: Random, node: Node) {
+    this.#options = options;
+    this.#time = time;
+    this.#random = random;
+    this.#node = node;
+  }
+
+  /** Starts rumors at random intervals until `endMs`. */
+  sendUntil(endMs: Millis): void {
+    const pauseMs = this.#random.exponential(this.#options.sayMeanMs);
+    if (this.#time.nowMs + pauseMs >= endMs) return;
+    this.#time.after(pauseMs, () => {
+      this.send();
+      this.sendUntil(endMs);
+    });
+  }
+
+  /** Starts the user's last rumors, including a large one if the run has large rumors. */
+  sendLast(): void {
+    this.send();
+    if (this.#options.largeRate > 0) this.#node.say(this.#createText(1));
+  }
+
+  /** Starts one rumor, or a burst of them. */
+  send(): void {
+    const { burstRate, burstMax } = this.#options;
+    const times = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
+    for (let i = 0; i < times; i++) this.#node.say(this.#createText());
+  }
+
+  /** Returns a unique text. */
+  #createText(largeRate = this.#options.largeRate): string {
+    const { largeMaxChars } = this.#options;
+    const prefix = `node ${this.#node.self} says ${++this.#rumorCount}`;
+    if (!this.#random.chance(largeRate)) return prefix;
+    const filler = FILLERS[this.#random.below(FILLERS.length)]!;
+    const chars = Math.floor(this.#random.between(largeMaxChars / 4, largeMaxChars));
+    return `${prefix}: ${filler.repeat(chars)}`;
+  }
+}

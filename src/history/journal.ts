@@ -1,0 +1,198 @@
+/**
+ * The events of one process, in local order.
+ *
+ * Events are stored in typed columns: a run of 300,000 deliveries produces about a million events
+ * per process, and one object each would take ten times the memory.
+ *
+ * ```ts
+ * import { Journal } from "./journal.ts";
+ *
+ * const journal = new Journal(1);
+ * journal.multicast(1, 12, 1732100000123.4, 100);
+ * journal.receive(0, 1, 13, 1732100000163.9);
+ * journal.deliver(0, 1, 17, 1732100000184);
+ * console.assert(journal.length === 3 && journal.kindAt(2) === "deliver");
+ * ```
+ *
+ * @module
+ */
+
+import type { Millis, ProcessId } from "../base/process.ts";
+import type { Departure, ViewRecord } from "../base/view_record.ts";
+
+export type { Departure, ViewRecord };
+
+export type EventKind = "multicast" | "receive" | "deliver";
+
+/** Indexed by the codes below. */
+export const EVENT_KINDS: readonly EventKind[] = ["multicast", "receive", "deliver"];
+
+/** The code of a multicast in the `kind` column. */
+export const MULTICAST = 0;
+/** The code of a message's arrival from the network. */
+export const RECEIVE = 1;
+/** The code of a delivery to the application. */
+export const DELIVER = 2;
+
+/** A journal's data: one array per column, all of the same length. */
+export interface JournalColumns {
+  /** 0 multicast, 1 receive, 2 deliver. */
+  kind: Uint8Array;
+  /** The message's sender. For a multicast, this is the process itself. */
+  sender: Uint32Array;
+  /** The sender's sequence number, from 1. */
+  seq: Uint32Array;
+  /** The logical clock at the event; NaN if the order has no clock. */
+  time: Float64Array;
+  /** Milliseconds since the epoch; NaN if unknown. */
+  at: Float64Array;
+  /** Payload in bytes; -1 if unknown. */
+  size: Int32Array;
+}
+
+/** The most events to preallocate. Untouched pages cost no memory. */
+const MAX_PREALLOCATED = 2 ** 23;
+
+/** The append-only event log of one process. */
+export class Journal implements Recorder {
+  readonly process: ProcessId;
+  #length = 0;
+  #columns: JournalColumns;
+  readonly #views: ViewRecord[] = [];
+
+  constructor(process: ProcessId, columns?: JournalColumns) {
+    this.process = process;
+    this.#columns = columns ?? allocate(256);
+    this.#length = columns?.kind.length ?? 0;
+  }
+
+  /** Returns an empty journal preallocated for `events` events. Growing beyond that copies it. */
+  static withCapacity(process: ProcessId, events: number): Journal {
+    const journal = new Journal(process);
+    journal.#columns = allocate(Math.min(Math.max(events, 256), MAX_PREALLOCATED));
+    return journal;
+  }
+
+  /** The number of events. */
+  get length(): number {
+    return this.#length;
+  }
+
+  /** The views that this process installed, in order. Empty if the membership never changed. */
+  get views(): readonly ViewRecord[] {
+    return this.#views;
+  }
+
+  /** Records the installation of a view. */
+  view(record: ViewRecord): void {
+    this.#views.push(record);
+  }
+
+  multicast(seq: number, time: number, at: Millis, sizeBytes: number): void {
+    this.append(MULTICAST, this.process, seq, time, at, sizeBytes);
+  }
+
+  receive(sender: ProcessId, seq: number, time: number, at: Millis): void {
+    this.append(RECEIVE, sender, seq, time, at, -1);
+  }
+
+  deliver(sender: ProcessId, seq: number, time: number, at: Millis): void {
+    this.append(DELIVER, sender, seq, time, at, -1);
+  }
+
+  /** Appends an event; `kind` is 0 multicast, 1 receive, 2 deliver. */
+  append(
+    kind: number,
+    sender: ProcessId,
+    seq: number,
+    time: number,
+    at: Millis,
+    sizeBytes: number,
+  ): void {
+    const i = this.#length;
+    if (i === this.#columns.kind.length) this.#columns = grow(this.#columns);
+    const columns = this.#columns;
+    columns.kind[i] = kind;
+    columns.sender[i] = sender;
+    columns.seq[i] = seq;
+    columns.time[i] = time;
+    columns.at[i] = at;
+    columns.size[i] = sizeBytes;
+    this.#length = i + 1;
+  }
+
+  kindAt(i: number): EventKind {
+    return EVENT_KINDS[this.#columns.kind[i]!]!;
+  }
+
+  senderAt(i: number): ProcessId {
+    return this.#columns.sender[i]!;
+  }
+
+  seqAt(i: number): number {
+    return this.#columns.seq[i]!;
+  }
+
+  /** The logical clock at event i; NaN if the order has no clock. */
+  timeAt(i: number): number {
+    return this.#columns.time[i]!;
+  }
+
+  /** When event i happened, in milliseconds since the epoch; NaN if unknown. */
+  wallTimeAt(i: number): Millis {
+    return this.#columns.at[i]!;
+  }
+
+  /** The payload's size in bytes; -1 if unknown. */
+  sizeAt(i: number): number {
+    return this.#columns.size[i]!;
+  }
+
+  /**
+   * Returns views of the columns, trimmed to the journal's length. Don't append while using them.
+   */
+  columns(): JournalColumns {
+    const { kind, sender, seq, time, at, size } = this.#columns;
+    const end = this.#length;
+    return {
+      kind: kind.subarray(0, end),
+      sender: sender.subarray(0, end),
+      seq: seq.subarray(0, end),
+      time: time.subarray(0, end),
+      at: at.subarray(0, end),
+      size: size.subarray(0, end),
+    };
+  }
+}
+
+function allocate(capacity: number): JournalColumns {
+  return {
+    kind: new Uint8Array(capacity),
+    sender: new Uint32Array(capacity),
+    seq: new Uint32Array(capacity),
+    time: new Float64Array(capacity),
+    at: new Float64Array(capacity),
+    size: new Int32Array(capacity),
+  };
+}
+
+function grow(columns: JournalColumns): JournalColumns {
+  const larger = allocate(columns.kind.length * 2);
+  for (const name of Object.keys(larger) as (keyof JournalColumns)[]) {
+    larger[name].set(columns[name]);
+  }
+  return larger;
+}
+
+/**
+ * Records the events of one process in order. A journal keeps them all, and a digest keeps a
+ * fixed-size summary. `time` is the logical clock, or NaN; `at` is in milliseconds since the epoch.
+ */
+export interface Recorder {
+  /** This process multicast its message `seq`. */
+  multicast(seq: number, time: number, at: Millis, sizeBytes: number): void;
+  /** A message arrived from the network. */
+  receive(sender: ProcessId, seq: number, time: number, at: Millis): void;
+  /** A message was handed to the application. */
+  deliver(sender: ProcessId, seq: number, time: number, at: Millis): void;
+}

@@ -1,0 +1,115 @@
+/**
+ * Journals as JSON lines, one event per line.
+ *
+ * ```json
+ * {"event":"multicast","process":0,"seq":1,"time":12,"at":1732100000123.4,"size":100}
+ * {"event":"receive","process":1,"sender":0,"seq":1,"time":13,"at":1732100000163.9}
+ * {"event":"deliver","process":1,"sender":0,"seq":1,"time":17,"at":1732100000184}
+ * ```
+ *
+ * Unknown values are omitted: `time` without a clock, `at`, `size`.
+ *
+ * Logs are streamed and line length is limited, so that neither a huge log nor a file without line
+ * breaks can exhaust the memory.
+ *
+ * @module
+ */
+
+import type { ViewRecord } from "../base/view_record.ts";
+import type { Journal } from "./journal.ts";
+import { LosslessDecoder } from "./lossless_decoder.ts";
+import { formatView } from "./view_lines.ts";
+
+/** The limit on process numbers, so that a corrupt digit can't create a group of four billion. */
+export const MAX_PROCESSES = 65_536;
+/** The most unreadable lines that are reported per file. The rest are only counted. */
+export const MAX_PROBLEMS = 100;
+
+const CHUNK_LENGTH = 65_536;
+
+/** An unreadable part of a file. */
+export interface Problem {
+  readonly file: string;
+  /** One-based; 0 if the problem concerns the whole file. */
+  readonly line: number;
+  /** In sentence case, without a full stop. */
+  readonly reason: string;
+}
+
+/**
+ * Formats the events from `first` up to but excluding `last`, in chunks of many lines. `views` are
+ * interleaved; each must have been installed after the first event and no later than the last.
+ */
+export function* formatJournal(
+  journal: Journal,
+  first = 0,
+  last = journal.length,
+  views: readonly ViewRecord[] = [],
+): Generator<string> {
+  let chunk = "";
+  let view = 0;
+  for (let i = first; i <= last; i++) {
+    while (views[view]?.after === i) chunk += formatView(journal.process, views[view++]!);
+    if (i < last) chunk += formatEvent(journal, i);
+    if (chunk.length < CHUNK_LENGTH) continue;
+    yield chunk;
+    chunk = "";
+  }
+  if (chunk !== "") yield chunk;
+}
+
+function formatEvent(journal: Journal, i: number): string {
+  const kind = journal.kindAt(i);
+  const sender = kind === "multicast" ? "" : `,"sender":${journal.senderAt(i)}`;
+  const time = formatOptional("time", journal.timeAt(i));
+  const at = formatOptional("at", journal.wallTimeAt(i));
+  const size = journal.sizeAt(i) < 0 ? "" : `,"size":${journal.sizeAt(i)}`;
+  return `{"event":"${kind}","process":${journal.process}${sender},"seq":${journal.seqAt(i)}` +
+    `${time}${at}${size}}\n`;
+}
+
+/** JSON has no NaN or infinity, so unknown values are omitted. */
+function formatOptional(name: string, value: number): string {
+  return Number.isFinite(value) ? `,"${name}":${value}` : "";
+}
+
+/** Longer lines, in UTF-16 code units, are skipped: no event is nearly as long. */
+export const MAX_LINE_LENGTH = 65_536;
+
+/** Lines without their line breaks. Null replaces a line that is too long. */
+export interface LineBatch {
+  readonly lines: readonly (string | null)[];
+  /** False only for a final line without a line break, which gets its own batch. */
+  readonly isTerminated: boolean;
+}
+
+/**
+ * Yields the lines of each chunk, split at LF, CRLF or CR. A non-empty final line needs no line
+ * break. A leading byte order mark is dropped.
+ */
+export async function* readLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<LineBatch> {
+  const decoder = new LosslessDecoder();
+  let rest = "";
+  let overlong = false;
+  let endsInCr = false;
+  for await (const chunk of bytes) {
+    const decoded = decoder.decode(chunk, { stream: true });
+    if (decoded === "") continue;
+    // A chunk may end between the two characters of a CRLF.
+    const text = rest + (endsInCr && decoded.startsWith("\n") ? decoded.slice(1) : decoded);
+    endsInCr = decoded.endsWith("\r");
+    const lines: (string | null)[] = text.split(text.includes("\r") ? /\r\n?|\n/ : "\n");
+    rest = lines.pop()!;
+    for (let i = 0; i < lines.length; i++) {
+      if (overlong || lines[i]!.length > MAX_LINE_LENGTH) lines[i] = null;
+      overlong = false;
+    }
+    if (rest.length > MAX_LINE_LENGTH) {
+      overlong = true;
+      rest = "";
+    }
+    if (lines.length > 0) yield { lines, isTerminated: true };
+  }
+  rest += decoder.decode();
+  if (overlong || rest !== "") yield { lines: [overlong ? null : rest], isTerminated: false };
+}

@@ -1,0 +1,110 @@
+/**
+ * Assigns dense indices to messages, so that per-message data fits into typed arrays.
+ *
+ * A sender's sequence numbers usually have no gaps, so message `seq` gets the index `base + seq`. A
+ * corrupt log may mention message 4,294,967,295. Sequence numbers far beyond the event count
+ * therefore go into a map, which keeps memory proportional to the number of events.
+ */
+
+import type { ProcessId } from "../base/process.ts";
+
+/** A sender's table has at most this many slots per event. */
+const TABLE_PER_EVENT = 2;
+/** Additional slots, so that short logs with losses need no map. */
+const TABLE_EXTRA = 16;
+/** Senders below this are looked up in an array, the others in a map. */
+const NEAR_SENDERS = 1024;
+
+interface SenderTable {
+  readonly sender: ProcessId;
+  events: number;
+  highestSeq: number;
+  /** The index of this sender's message 0, even if it counts from 1. */
+  base: number;
+  /** Messages up to this sequence number have the index `base + seq`. */
+  tableSeq: number;
+  /** The indices of the messages beyond the table. */
+  overflow: Map<number, number> | null;
+}
+
+/**
+ * Gives every message of a run an index, from 0.
+ *
+ * Call `register` for every event, `layOut` once, and `add` for every event again. After that,
+ * `find` and `names` can be used.
+ */
+export class MessageNumbers {
+  readonly #near: (SenderTable | undefined)[] = [];
+  readonly #far = new Map<ProcessId, SenderTable>();
+  readonly #tables: SenderTable[] = [];
+  #size = 0;
+
+  /**
+   * The exclusive upper bound of the indices. Some indices belong to messages that no event
+   * mentions.
+   */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** First pass: registers a message. */
+  register(sender: ProcessId, seq: number): void {
+    const table = this.#table(sender) ?? this.#open(sender);
+    table.events++;
+    if (seq > table.highestSeq) table.highestSeq = seq;
+  }
+
+  /** Between the passes: assigns each sender its range of indices. */
+  layOut(): void {
+    for (const table of this.#tables) {
+      table.tableSeq = Math.min(table.highestSeq, TABLE_PER_EVENT * table.events + TABLE_EXTRA);
+      table.base = this.#size;
+      this.#size += table.tableSeq + 1;
+    }
+  }
+
+  /** Second pass: returns the index of a registered message. */
+  add(sender: ProcessId, seq: number): number {
+    const table = this.#table(sender)!;
+    if (seq <= table.tableSeq) return table.base + seq;
+    table.overflow ??= new Map();
+    let number = table.overflow.get(seq);
+    if (number === undefined) table.overflow.set(seq, number = this.#size++);
+    return number;
+  }
+
+  /** Returns a message's index, or -1 if it has none. */
+  find(sender: ProcessId, seq: number): number {
+    const table = this.#table(sender);
+    if (table === undefined) return -1;
+    if (seq <= table.tableSeq) return table.base + seq;
+    return table.overflow?.get(seq) ?? -1;
+  }
+
+  /** Returns the sender and sequence number of each message, by index. */
+  names(): { senders: Uint32Array; seqs: Uint32Array } {
+    const senders = new Uint32Array(this.#size);
+    const seqs = new Uint32Array(this.#size);
+    for (const table of this.#tables) {
+      senders.fill(table.sender, table.base, table.base + table.tableSeq + 1);
+      for (let seq = 0; seq <= table.tableSeq; seq++) seqs[table.base + seq] = seq;
+      for (const [seq, number] of table.overflow ?? []) {
+        senders[number] = table.sender;
+        seqs[number] = seq;
+      }
+    }
+    return { senders, seqs };
+  }
+
+  #table(sender: ProcessId): SenderTable | undefined {
+    return sender < NEAR_SENDERS ? this.#near[sender] : this.#far.get(sender);
+  }
+
+  #open(sender: ProcessId): SenderTable {
+    const table = { sender, events: 0, highestSeq: 0, base: 0, tableSeq: 0, overflow: null };
+    if (sender < NEAR_SENDERS) this.#near[sender] = table;
+    else this.#far.set(sender, table);
+    this.#tables.push(table);
+    return table;
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Interns process identifiers. Logs use numbers or names; each gets a small index, so that journals
+ * stay columns of numbers.
+ */
+
+import { MAX_LOGGED_PROCESSES } from "../base/process.ts";
+import { isIntegerIn } from "./json_values.ts";
+
+/** A process's number or name, as written in a log. */
+export type ProcessKey = number | string;
+
+/** Returns the error for logs that mention more than {@linkcode MAX_LOGGED_PROCESSES} processes. */
+export function tooManyProcesses(): Error {
+  return new Error(
+    `more than ${
+      MAX_LOGGED_PROCESSES.toLocaleString("en-US")
+    } processes are mentioned, which is the ` +
+      'limit: do "process" and "sender" name processes?',
+  );
+}
+
+/** The largest numeric identifier, enough for ports and operating system process IDs. */
+export const NUMBER_MAX = 2 ** 32 - 1;
+const NAME_LENGTH_MAX = 128;
+// Control characters, and separators that count as line breaks.
+const UNPRINTABLE = /[\p{Cc}\u2028\u2029]/u;
+/** Spreadsheets and pandas write 3.0 for 3 where a column has gaps. */
+const DIGITS = /^(0|[1-9]\d{0,9})(\.0)?$/;
+
+/** The processes that a folder's logs mention, indexed in order of first mention. */
+export class ProcessKeys {
+  readonly #numbers = new Map<ProcessKey, number>();
+  readonly #keys: ProcessKey[] = [];
+
+  /**
+   * Returns a process's index, or -1 if the value is neither a number nor a name.
+   *
+   * @throws {Error} if there are too many processes.
+   */
+  add(value: unknown): number {
+    const known = this.#numbers.get(value as ProcessKey);
+    if (known !== undefined) return known;
+    const key = toKey(value);
+    if (key === null) return -1;
+    let number = this.#numbers.get(key);
+    if (number === undefined) {
+      // A process may have a second key: the name of its file.
+      if (this.#keys.length === 2 * MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+      number = this.#keys.push(key) - 1;
+      this.#numbers.set(key, number);
+    }
+    return number;
+  }
+
+  /** Returns the key of the process with this index. */
+  keyOf(number: number): ProcessKey {
+    return this.#keys[number]!;
+  }
+}
+
+/**
+ * Normalizes a value to a key, or returns null if it is neither a number nor a name. Some programs
+ * write numbers as strings, so "3" is 3.
+ */
+export function toKey(value: unknown): ProcessKey | null {
+  if (isIntegerIn(value, 0, NUMBER_MAX)) return value;
+  if (typeof value !== "string") return null;
+  // Unicode can encode the same letter in several ways.
+  const name = value.trim().normalize("NFKC");
+  if (DIGITS.test(name)) return toKey(Number(name));
+  return name !== "" && name.length <= NAME_LENGTH_MAX && !UNPRINTABLE.test(name) ? name : null;
+}

@@ -1,0 +1,126 @@
+/**
+ * A run: the journals of a group that multicast in one order, and the metadata stored next to them
+ * in `run.json`.
+ *
+ * ```json
+ * {"processes":3,"incomplete":[2],"latencyOf":"last-delivery","seed":7}
+ * ```
+ *
+ * @module
+ */
+
+import type { ProcessId } from "../base/process.ts";
+import type { Journal } from "./journal.ts";
+import { MAX_PROCESSES } from "./json_lines.ts";
+import { isIntegerIn, parseObject } from "./json_values.ts";
+
+/** The input of the checkers. */
+export interface Run {
+  /** The number of processes, which are numbered from 0. */
+  readonly processes: number;
+  /** The available journals. A process that crashed or never answered may have none. */
+  readonly journals: ReadonlyMap<ProcessId, Journal>;
+  /**
+   * Processes that didn't reach the end of the run because they crashed, hung or were stopped.
+   * Includes every process without a journal.
+   */
+  readonly incomplete: ReadonlySet<ProcessId>;
+  /** The incomplete processes whose journals are missing their last events. */
+  readonly cut?: ReadonlySet<ProcessId>;
+  /** Maps each restarted process's new number to its previous one. */
+  readonly returns?: ReadonlyMap<ProcessId, ProcessId>;
+}
+
+/** Where delivery latency is measured: at the last process, or at the sender itself. */
+export type LatencyOf = "last-delivery" | "own-delivery";
+
+/** The properties of a run that its journals don't record. */
+export interface RunFacts {
+  readonly processes: number;
+  readonly incomplete: ReadonlySet<ProcessId>;
+  /** See {@linkcode Run.cut}. */
+  readonly cut?: ReadonlySet<ProcessId> | undefined;
+  /** See {@linkcode Run.returns}. */
+  readonly returns?: ReadonlyMap<ProcessId, ProcessId> | undefined;
+  /** `last-delivery` only if all processes share one machine's clock. */
+  readonly latencyOf: LatencyOf;
+  /**
+   * The number of events written to each process's log, or null if unknown. A log with fewer events
+   * was truncated.
+   */
+  readonly events?: readonly (number | null)[];
+  /** Anything else to keep, such as the seed, interval and topology. */
+  readonly metadata: Readonly<Record<string, unknown>>;
+}
+
+/** Formats the facts as one line of JSON. Metadata can't override the other fields. */
+export function formatRunFacts(facts: RunFacts): string {
+  return JSON.stringify({
+    ...facts.metadata,
+    processes: facts.processes,
+    incomplete: sorted(facts.incomplete),
+    ...(facts.cut === undefined ? {} : { cut: sorted(facts.cut) }),
+    ...(facts.returns?.size ? { returns: [...facts.returns] } : {}),
+    latencyOf: facts.latencyOf,
+    events: facts.events,
+  }) + "\n";
+}
+
+function sorted(processes: ReadonlySet<ProcessId>): ProcessId[] {
+  return [...processes].sort((a, b) => a - b);
+}
+
+/**
+ * The inverse of {@linkcode formatRunFacts}.
+ *
+ * @param defaults Used for fields missing from the text.
+ * @throws {SyntaxError} if the text is not a JSON object.
+ * @throws {RangeError} if a field is invalid or missing.
+ */
+export function parseRunFacts(
+  text: string,
+  defaults: Partial<Omit<RunFacts, "metadata">> = {},
+): RunFacts {
+  const {
+    processes = defaults.processes,
+    incomplete = defaults.incomplete && [...defaults.incomplete],
+    cut,
+    returns,
+    latencyOf = defaults.latencyOf,
+    events = [],
+    ...metadata
+  } = parseObject(text);
+  if (!isIntegerIn(processes, 1, MAX_PROCESSES)) {
+    throw new RangeError(`"processes" is not a whole number from 1 to ${MAX_PROCESSES}`);
+  }
+  const isList = (value: unknown): value is ProcessId[] =>
+    Array.isArray(value) && value.every((p) => isIntegerIn(p, 0, processes - 1));
+  if (!isList(incomplete)) {
+    throw new RangeError(`"incomplete" is not a list of process numbers below ${processes}`);
+  }
+  if (cut !== undefined && !isList(cut)) {
+    throw new RangeError(`"cut" is not a list of process numbers below ${processes}`);
+  }
+  const isPair = (value: unknown) => isList(value) && value.length === 2;
+  if (returns !== undefined && !(Array.isArray(returns) && returns.every(isPair))) {
+    throw new RangeError(`"returns" is not a list of pairs of process numbers below ${processes}`);
+  }
+  if (latencyOf !== "last-delivery" && latencyOf !== "own-delivery") {
+    throw new RangeError(`"latencyOf" is neither "last-delivery" nor "own-delivery"`);
+  }
+  if (
+    !Array.isArray(events) ||
+    !events.every((count) => count === null || isIntegerIn(count, 0, Number.MAX_SAFE_INTEGER))
+  ) {
+    throw new RangeError(`"events" is not a list of whole numbers, or null for what is unknown`);
+  }
+  return {
+    processes,
+    incomplete: new Set(incomplete),
+    ...(cut === undefined ? {} : { cut: new Set(cut) }),
+    ...(returns === undefined ? {} : { returns: new Map(returns) }),
+    latencyOf,
+    events,
+    metadata,
+  };
+}

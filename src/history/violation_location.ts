@@ -1,0 +1,20 @@
+/** The location of a violation within a run, so that a report can highlight it. */
+
+import type { Millis, ProcessId } from "../base/process.ts";
+
+export interface ViolationLocation {
+  /** The number of the message or the key of the rumor involved, if any. */
+  readonly message: string | null;
+  /** The processes involved; may be empty. */
+  readonly processes: readonly ProcessId[];
+  /**
+   * When it happened, on the observer's clock. Null means the time when these processes received
+   * the message or, if they never did, when it was sent.
+   */
+  readonly at: Millis | null;
+}
+
+/** Formats a time in seconds, to the microsecond. */
+export function formatTime(atMs: Millis): string {
+  return `${Number((atMs / 1000).toFixed(6))} s`;
+}

@@ -1,0 +1,167 @@
+/**
+ * Finds the simplest violations of a counter: a read returns less than had been added, more than
+ * can have been added, or less than an earlier read.
+ *
+ * Additions that completed before a read started must count, and those that started before it ended
+ * may count. So the sum lies between two bounds, whatever the order. O(n log n) for n operations.
+ */
+
+import type { Operation } from "../history/operation.ts";
+import { findFirstTrue } from "./lower_bound.ts";
+import {
+  describeEarlier,
+  describeOperation,
+  formatInterval,
+  formatTime,
+  formatValue,
+} from "./describe_operation.ts";
+import type { Conflict } from "./register_conflict.ts";
+import { ADD, ANY, MISS, PUT, READ, type Step, type Steps, SWAP } from "./steps.ts";
+
+/** Up to this many additions are listed individually. For more, only their sum is given. */
+const MAX_LISTED = 3;
+/** The maximum number of additions attached to a conflict as examples. */
+const MAX_EXAMPLES = 10;
+
+/**
+ * Returns the first operation with an impossible result, and an explanation; null if there is no
+ * violation of this kind.
+ */
+export function findCounterConflict(history: Steps): Conflict | null {
+  const { steps, values } = history;
+  if (steps.some(({ kind }) => kind === MISS || kind === PUT || kind === SWAP)) return null;
+  const adds = steps.filter(({ kind }) => kind === ADD);
+  const started = new PrefixSums(adds, ({ start }) => start);
+  const ended = new PrefixSums(adds.filter(({ end }) => end < Infinity), ({ end }) => end);
+  const reads = steps.filter((step) => step.end < Infinity && observedSum(step) !== ANY)
+    .sort((one, other) => one.end - other.end);
+  for (const read of reads) {
+    const sum = values.amountOf(observedSum(read));
+    // An addition that returned the sum is included in that sum.
+    const positive = Math.max(read.amount, 0);
+    const negative = Math.min(read.amount, 0);
+    const certain = ended.before(read.start);
+    const possible = started.until(read.end);
+    const lowerBound = certain.positive + positive + possible.negative;
+    const upperBound = possible.positive + certain.negative + negative;
+    if (sum >= lowerBound && sum <= upperBound) continue;
+    const { operation } = read;
+    if (Number.isNaN(sum)) {
+      const sentence =
+        `${describeOperation(operation)} ${
+          formatInterval(operation)
+        }, but nobody wrote anything there: ` +
+        "they only added to it";
+      return { sentence, operations: [operation] };
+    }
+    const isLow = sum < lowerBound;
+    const known = adds.filter((step) =>
+      step !== read && (isLow ? step.end < read.start : step.start <= read.end)
+    ).map((step) => step.operation);
+    const others = known.length > MAX_EXAMPLES ? known.slice(-MAX_EXAMPLES) : known;
+    return {
+      sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${
+        isLow
+          ? describeTooLow(known, lowerBound, operation)
+          : describeTooHigh(known, upperBound, operation)
+      }`,
+      operations: [...others, operation],
+    };
+  }
+  return adds.every(({ amount }) => amount >= 0) ? findDecrease(reads, history) : null;
+}
+
+function observedSum({ kind, a, b }: Step): number {
+  return kind === READ ? a : b;
+}
+
+function describeTooLow(adds: readonly Operation[], lowerBound: number, read: Operation): string {
+  if (adds.length <= MAX_LISTED && adds.length > 0) {
+    return `${adds.map(describeEarlier).join(" and ")} by ${
+      formatTime(Math.max(...adds.map(({ end }) => end)))
+    }`;
+  }
+  return `what had been added by ${formatTime(read.start)} came to at least ${lowerBound}`;
+}
+
+function describeTooHigh(adds: readonly Operation[], upperBound: number, read: Operation): string {
+  if (adds.length === 0) return "nobody else had added anything";
+  const sum = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
+  if (adds.length > MAX_LISTED) return sum;
+  return `${sum}: ${
+    adds.map(({ client, value }) => `${formatValue(client)} added ${formatValue(value)}`).join(", ")
+  }`;
+}
+
+/**
+ * Finds a sum that is lower than an earlier one although nothing was subtracted, or two additions
+ * that returned the same sum.
+ */
+function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | null {
+  const amount = (step: Step) => values.amountOf(observedSum(step));
+  const byStart = [...reads].sort((one, other) => one.start - other.start);
+  let highest: Step | null = null;
+  let ended = 0;
+  for (const read of byStart) {
+    for (; ended < reads.length && reads[ended]!.end < read.start; ended++) {
+      if (highest === null || amount(reads[ended]!) > amount(highest)) highest = reads[ended]!;
+    }
+    if (highest === null || amount(read) - read.amount >= amount(highest)) continue;
+    const { operation } = read;
+    const earlier = highest.operation;
+    const had = earlier.op === "get"
+      ? describeEarlier(earlier)
+      : `${describeEarlier(earlier)} and got ${amount(highest)}`;
+    return {
+      sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${had} by ${
+        formatTime(earlier.end)
+      }`,
+      operations: [earlier, operation],
+    };
+  }
+  const bySum = new Map<number, Step>();
+  for (const read of reads) {
+    if (read.kind !== ADD || read.amount === 0) continue;
+    const same = bySum.get(read.b);
+    bySum.set(read.b, read);
+    if (same === undefined) continue;
+    const one = same.operation;
+    const other = read.operation;
+    return {
+      sentence: `${describeOperation(one)} ${formatInterval(one)}, and ${
+        describeOperation(other)
+      } ${formatInterval(other)}: one of them was lost`,
+      operations: [one, other],
+    };
+  }
+  return null;
+}
+
+/** Prefix sums over time, of the positive and of the negative amounts. */
+class PrefixSums {
+  readonly #times: number[];
+  readonly #sums: { readonly positive: number; readonly negative: number }[] = [{
+    positive: 0,
+    negative: 0,
+  }];
+
+  constructor(adds: readonly Step[], timeOf: (step: Step) => number) {
+    const sorted = [...adds].sort((one, other) => timeOf(one) - timeOf(other));
+    this.#times = sorted.map(timeOf);
+    let positive = 0;
+    let negative = 0;
+    for (const { amount } of sorted) {
+      if (amount > 0) positive += amount;
+      else negative += amount;
+      this.#sums.push({ positive, negative });
+    }
+  }
+
+  before(time: number) {
+    return this.#sums[findFirstTrue(this.#times.length, (i) => this.#times[i]! >= time)]!;
+  }
+
+  until(time: number) {
+    return this.#sums[findFirstTrue(this.#times.length, (i) => this.#times[i]! > time)]!;
+  }
+}

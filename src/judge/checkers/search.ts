@@ -1,0 +1,486 @@
+/**
+ * Searches for a linearization of the steps on one key: a sequential order that explains all
+ * results.
+ *
+ * The search is Wing and Gong's backtracking. A step may be next if no other remaining step ended
+ * before it started; take one that fits the current value, and backtrack if none does. As in Lowe's
+ * variant, failed states are memoized, so that each is explored only once. Most histories need
+ * little backtracking, because these rules avoid choice points:
+ *
+ * - **A read of the current value** is taken immediately. It changes nothing, so any linearization
+ *   of the rest remains valid with the read first.
+ * - **Of equivalent steps, the one that ends first** is taken. If a linearization has them the
+ *   other way round, swap them: whatever must follow the first to end had to follow both.
+ * - **A closed part** is never undone. This is a run of taken steps such that no remaining step can
+ *   have observed the values that they wrote, or the value before them. They can be moved to the
+ *   front of any linearization of the steps that remained before, without changing what the others
+ *   observe. A step that started after a later write had ended can't have observed them, whatever
+ *   value it expects. (A failed `cas`, which must observe a value other than its expected one, may
+ *   need them if some step can write that value. For a counter, all their additions must have ended
+ *   before the next read starts.)
+ * - **An unanswered step** is taken only for the sake of the next one. If no step observes its
+ *   write, it can be omitted; and if another addition to a counter follows before any read, that
+ *   can come first.
+ *
+ * Two moves are pruned: overwriting a value that remaining steps must observe, if no step writes it
+ * again; and continuing once a monotonic counter has passed a value that a remaining step must
+ * observe.
+ */
+
+import { findFirstTrue } from "./lower_bound.ts";
+import { narrow } from "./narrow.ts";
+import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
+
+/** The remaining work budget, counted in examined steps and in characters of memoized states. */
+export interface Budget {
+  left: number;
+}
+
+/** Sorting a step costs as much as examining this many. */
+const SORT_COST = 8;
+
+/** Returns whether a linearization exists, or null if the budget runs out first. */
+export function hasOrder(history: Steps, budget: Budget): boolean | null {
+  budget.left -= history.steps.length;
+  const steps = narrow(history);
+  return steps !== null && new Search(steps, history, budget).run();
+}
+
+/** A choice point to backtrack to. */
+interface Choice {
+  readonly value: number;
+  /** The number of steps taken before it. */
+  readonly taken: number;
+  /** The highest index among those steps. */
+  readonly highest: number;
+  /** The number of taken steps at which to check for a closed part again. */
+  recheckAt: number;
+  /** The steps that may be next, and how many of them have been tried. */
+  readonly options: readonly number[];
+  tried: number;
+}
+
+/** A class of equivalent unanswered steps. They are taken in the order of their starts. */
+interface OpenClass {
+  readonly step: Step;
+  readonly starts: number[];
+  taken: number;
+}
+
+class Search {
+  readonly #history: Steps;
+  readonly #budget: Budget;
+  /** The answered steps, which must all be taken. */
+  readonly #steps: readonly Step[];
+  readonly #kinds: Uint8Array;
+  readonly #expected: Int32Array;
+  readonly #starts: Float64Array;
+  readonly #ends: Float64Array;
+  /** Each step's equivalence class. */
+  readonly #classes: Int32Array;
+  /**
+   * A circular linked list of the remaining steps. Index 0 is the sentinel, so the first step is at
+   * 1.
+   */
+  readonly #next: Int32Array;
+  readonly #previous: Int32Array;
+  /**
+   * The unanswered steps, which may be omitted, by equivalence class; and the classes that have
+   * any.
+   */
+  readonly #open: (OpenClass | null)[] = [];
+  readonly #openClasses: number[] = [];
+  /** For each step, the earliest end of a write that started no sooner. */
+  readonly #writeEnds: Float64Array;
+  /** For each value, the number of remaining steps that write it, and that must observe it. */
+  readonly #writers: Int32Array;
+  readonly #readers: Int32Array;
+  /** For each value, the last part in which it occurred. */
+  readonly #seenIn: Float64Array;
+  #part = 0;
+  /** Whether the value is only read and added to. */
+  readonly #isCounter: boolean;
+  /** 1 if a counter only grows, -1 if it only shrinks, otherwise 0. */
+  readonly #direction: number;
+  #remaining: number;
+  #value: number;
+  /** The taken steps: an answered step's index, or ~class for an unanswered one. */
+  readonly #taken: number[] = [];
+  #highest = 0;
+  readonly #choices: Choice[] = [];
+  readonly #failed = new Set<string>();
+  /**
+   * For each class, the best step to take next, if the current round has found one; and the classes
+   * that have one.
+   */
+  readonly #best: Int32Array;
+  readonly #rounds: Float64Array;
+  #round = 0;
+  readonly #candidates: number[] = [];
+
+  constructor(steps: readonly Step[], history: Steps, budget: Budget) {
+    this.#history = history;
+    this.#budget = budget;
+    this.#value = history.initial;
+    const answered = steps.filter(({ end }) => end < Infinity);
+    this.#steps = answered;
+    this.#remaining = answered.length;
+    const size = answered.length + 1;
+    this.#kinds = new Uint8Array(size);
+    this.#expected = new Int32Array(size);
+    this.#starts = new Float64Array(size);
+    this.#ends = new Float64Array(size);
+    this.#classes = new Int32Array(size);
+    this.#next = new Int32Array(size);
+    this.#previous = new Int32Array(size);
+    const values = history.hasAdds ? 0 : history.values.size + 1;
+    this.#writers = new Int32Array(values);
+    this.#readers = new Int32Array(values);
+    this.#seenIn = new Float64Array(values);
+    const classes = new Map<string, number>();
+    const classOf = ({ kind, a, b, amount }: Step) => {
+      const key = `${kind} ${a} ${b} ${amount}`;
+      let stepClass = classes.get(key);
+      if (stepClass === undefined) {
+        classes.set(key, stepClass = classes.size);
+        this.#open.push(null);
+      }
+      return stepClass;
+    };
+    answered.forEach((step, i) => {
+      const at = i + 1;
+      this.#kinds[at] = step.kind;
+      this.#expected[at] = step.a;
+      this.#starts[at] = step.start;
+      this.#ends[at] = step.end;
+      this.#classes[at] = isReadOnly(step.kind) ? 0 : classOf(step);
+      this.#next[at] = (at + 1) % size;
+      this.#previous[at] = i;
+      this.#count(step, 1);
+    });
+    this.#writeEnds = new Float64Array(size + 1).fill(Infinity);
+    for (let at = size - 1; at > 0; at--) {
+      const end = isReadOnly(this.#kinds[at]!) ? Infinity : this.#ends[at]!;
+      this.#writeEnds[at] = Math.min(end, this.#writeEnds[at + 1]!);
+    }
+    this.#next[0] = size === 1 ? 0 : 1;
+    this.#previous[0] = size - 1;
+    for (const step of steps) {
+      if (step.end < Infinity) continue;
+      const stepClass = classOf(step);
+      if (this.#open[stepClass] === null) {
+        this.#open[stepClass] = { step, starts: [], taken: 0 };
+        this.#openClasses.push(stepClass);
+      }
+      this.#open[stepClass]!.starts.push(step.start);
+      this.#count(step, 1);
+    }
+    this.#best = new Int32Array(this.#open.length);
+    this.#rounds = new Float64Array(this.#open.length);
+    this.#isCounter = steps.every(({ kind }) => kind === READ || kind === ADD);
+    this.#direction = this.#isCounter ? counterDirection(steps) : 0;
+  }
+
+  run(): boolean | null {
+    for (;;) {
+      const isStuck = !this.#takeReads();
+      if (this.#remaining === 0) return true;
+      if (!isStuck && this.#lastOpenStep() === 0) this.#dropClosedChoices();
+      if (this.#budget.left < 0) return null;
+      const options = isStuck ? [] : this.#options();
+      if (options.length > 1 && !this.#hasFailedBefore()) this.#choose(options);
+      else if (options.length === 1) this.#take(options[0]!);
+      else if (!this.#backtrack()) return false;
+    }
+  }
+
+  /**
+   * Takes all reads of the current value, and collects the steps that may be next. Returns false if
+   * the rest obviously can't be linearized.
+   */
+  #takeReads(): boolean {
+    const value = this.#value;
+    const next = this.#next;
+    const starts = this.#starts;
+    const ends = this.#ends;
+    this.#candidates.length = 0;
+    this.#round++;
+    /** The earliest end of a remaining step. Steps that start after it can't be next. */
+    let firstEnd = Infinity;
+    let examined = 0;
+    for (let at = next[0]!; at !== 0 && starts[at]! <= firstEnd; at = next[at]!) {
+      examined++;
+      const kind = this.#kinds[at]!;
+      const a = this.#expected[at]!;
+      if (kind === READ ? a === value : kind === MISS && a !== value) {
+        this.#remove(at);
+        continue;
+      }
+      firstEnd = Math.min(firstEnd, ends[at]!);
+      if (kind === READ) {
+        if (this.#direction !== 0 && this.#isBeyond(a)) return false;
+      } else if (kind !== MISS) this.#addCandidate(at);
+    }
+    for (const stepClass of this.#openClasses) {
+      const { starts, taken } = this.#open[stepClass]!;
+      // Past the last step the start is undefined, and the comparison is false.
+      if (starts[taken]! <= firstEnd && this.#rounds[stepClass] !== this.#round) {
+        this.#setBest(stepClass, ~stepClass);
+      }
+    }
+    this.#budget.left -= examined + this.#openClasses.length;
+    return true;
+  }
+
+  #isBeyond(expected: number): boolean {
+    const { values } = this.#history;
+    return (values.amountOf(this.#value) - values.amountOf(expected)) * this.#direction > 0;
+  }
+
+  /** Adds a candidate, unless an equivalent one ends sooner. */
+  #addCandidate(at: number): void {
+    const stepClass = this.#classes[at]!;
+    if (this.#rounds[stepClass] !== this.#round) this.#setBest(stepClass, at);
+    else if (this.#ends[at]! < this.#ends[this.#best[stepClass]!]!) this.#best[stepClass] = at;
+  }
+
+  #setBest(stepClass: number, taken: number): void {
+    this.#rounds[stepClass] = this.#round;
+    this.#best[stepClass] = taken;
+    this.#candidates.push(stepClass);
+  }
+
+  /** Returns the candidates that fit the current value, in the order in which to try them. */
+  #options(): number[] {
+    const options: number[] = [];
+    for (const stepClass of this.#candidates) {
+      const taken = this.#best[stepClass]!;
+      const next = this.#valueAfter(this.#stepAt(taken));
+      // An unanswered step that changes nothing is never worth taking.
+      if (next === ANY || (next === this.#value && taken < 0)) continue;
+      if (this.#mayFollowOpenStep(taken)) options.push(taken);
+    }
+    if (options.length < 2) return options;
+    this.#budget.left -= SORT_COST * options.length;
+    return options.sort((one, other) => {
+      const end = this.#sortKey(one);
+      const otherEnd = this.#sortKey(other);
+      return end === otherEnd ? 0 : end - otherEnd; // Infinity minus Infinity is NaN.
+    });
+  }
+
+  /** Whether a step may follow the last one, if that was unanswered. */
+  #mayFollowOpenStep(taken: number): boolean {
+    const last = this.#lastOpenStep();
+    if (last === 0) return true;
+    const { kind, b } = this.#stepAt(taken);
+    if (!this.#history.hasAdds) return kind === SWAP;
+    return !this.#isCounter || (taken < 0 ? taken <= last : b !== ANY);
+  }
+
+  /** Returns the last taken step if it was unanswered; otherwise 0. */
+  #lastOpenStep(): number {
+    return Math.min(0, this.#taken.at(-1) ?? 0);
+  }
+
+  /** A swap sorts first, since it needs exactly the current value. This is only a heuristic. */
+  #sortKey(taken: number): number {
+    if (taken < 0) return Infinity;
+    return this.#kinds[taken] === SWAP ? -Infinity : this.#ends[taken]!;
+  }
+
+  #stepAt(taken: number): Step {
+    return taken < 0 ? this.#open[~taken]!.step : this.#steps[taken - 1]!;
+  }
+
+  /** Returns the value after a step, or ANY if the step can't be next. */
+  #valueAfter(step: Step): number {
+    const { kind, a, b, amount } = step;
+    const value = this.#value;
+    if (kind === ADD) {
+      const { values } = this.#history;
+      const sum = values.amountOf(value) + amount;
+      if (Number.isNaN(sum)) return ANY;
+      const after = values.numberOf(sum);
+      return b === ANY || b === after ? after : ANY;
+    }
+    if (kind === SWAP && a !== value) return ANY;
+    if (this.#history.hasAdds || b === value) return b;
+    const readers = this.#readers[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
+    return readers > 0 && this.#writers[value] === 0 ? ANY : b;
+  }
+
+  #take(taken: number): void {
+    const step = this.#stepAt(taken);
+    this.#value = this.#valueAfter(step);
+    if (taken > 0) this.#remove(taken);
+    else {
+      this.#open[~taken]!.taken++;
+      this.#count(step, -1);
+      this.#taken.push(taken);
+    }
+  }
+
+  #remove(at: number): void {
+    const next = this.#next[at]!;
+    const previous = this.#previous[at]!;
+    this.#next[previous] = next;
+    this.#previous[next] = previous;
+    this.#remaining--;
+    this.#highest = Math.max(this.#highest, at);
+    this.#count(this.#steps[at - 1]!, -1);
+    this.#taken.push(at);
+  }
+
+  #undoLastStep(): void {
+    const taken = this.#taken.pop()!;
+    this.#count(this.#stepAt(taken), 1);
+    if (taken < 0) {
+      this.#open[~taken]!.taken--;
+      return;
+    }
+    this.#next[this.#previous[taken]!] = taken;
+    this.#previous[this.#next[taken]!] = taken;
+    this.#remaining++;
+  }
+
+  #count({ kind, a, b, end }: Step, change: 1 | -1): void {
+    if (this.#history.hasAdds) return;
+    if (b !== ANY) this.#writers[b]! += change;
+    if (a !== ANY && kind !== MISS && end < Infinity) this.#readers[a]! += change;
+  }
+
+  /** Drops the choice points that never need to be revisited. */
+  #dropClosedChoices(): void {
+    for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
+      const taken = this.#taken.length;
+      if (taken < choice.recheckAt) return;
+      choice.recheckAt = taken + Math.ceil((taken - choice.taken) / 4);
+      // If the steps since this choice aren't closed, neither are those since an earlier one.
+      if (this.#history.hasAdds) {
+        if (!this.#isCounter || !this.#isCounterClosed(choice)) return;
+      } else if (!this.#isClosed(choice)) return;
+      this.#choices.pop();
+    }
+  }
+
+  /** Whether the steps taken since a choice are a closed part. */
+  #isClosed(choice: Choice): boolean {
+    const seenIn = this.#seenIn;
+    const part = ++this.#part;
+    seenIn[choice.value] = part;
+    let lastEnd = -Infinity;
+    for (let i = choice.taken; i < this.#taken.length; i++) {
+      const { b, end } = this.#stepAt(this.#taken[i]!);
+      if (b === ANY) continue;
+      seenIn[b] = part;
+      lastEnd = Math.max(lastEnd, end);
+    }
+    for (const stepClass of this.#openClasses) {
+      const { step: { a }, starts, taken } = this.#open[stepClass]!;
+      if (a !== ANY && seenIn[a] === part && taken < starts.length) return false;
+    }
+    const nextEnd = this.#writeEnds[this.#firstAfter(lastEnd)]!;
+    for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= nextEnd; at = this.#next[at]!) {
+      this.#budget.left--;
+      const a = this.#expected[at]!;
+      if (a === ANY) continue;
+      if (this.#kinds[at] !== MISS ? seenIn[a] === part : this.#mayObserve(a, this.#ends[at]!)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether a value is the current one, or can be written again by this time. */
+  #mayObserve(value: number, end: number): boolean {
+    if (value === this.#value) return true;
+    if (this.#writers[value] === 0) return false;
+    for (const stepClass of this.#openClasses) {
+      if (this.#open[stepClass]!.step.b === value) return true;
+    }
+    for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= end; at = this.#next[at]!) {
+      this.#budget.left--;
+      if (this.#steps[at - 1]!.b === value) return true;
+    }
+    return false;
+  }
+
+  /** Like `#isClosed`, for a counter. */
+  #isCounterClosed(choice: Choice): boolean {
+    let lastEnd = -Infinity;
+    for (let i = choice.taken; i < this.#taken.length; i++) {
+      const { kind, end } = this.#stepAt(this.#taken[i]!);
+      if (kind === ADD) lastEnd = Math.max(lastEnd, end);
+    }
+    for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= lastEnd; at = this.#next[at]!) {
+      this.#budget.left--;
+      if (this.#kinds[at] === READ || this.#steps[at - 1]!.b !== ANY) return false;
+    }
+    return true;
+  }
+
+  /** Returns the first step that started after this time, or one past the last step. */
+  #firstAfter(time: number): number {
+    return 1 + findFirstTrue(this.#steps.length, (i) => this.#starts[i + 1]! > time);
+  }
+
+  #choose(options: readonly number[]): void {
+    this.#choices.push({
+      value: this.#value,
+      taken: this.#taken.length,
+      highest: this.#highest,
+      recheckAt: 0,
+      options,
+      tried: 1,
+    });
+    this.#take(options[0]!);
+  }
+
+  /** Backtracks to the last choice with an untried option, and takes that option. */
+  #backtrack(): boolean {
+    for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
+      while (this.#taken.length > choice.taken) this.#undoLastStep();
+      this.#value = choice.value;
+      this.#highest = choice.highest;
+      choice.recheckAt = 0;
+      if (choice.tried < choice.options.length) {
+        this.#take(choice.options[choice.tried++]!);
+        return true;
+      }
+      this.#choices.pop();
+      const state = this.#stateKey();
+      this.#budget.left -= state.length; // Memory is charged too: each character counts as a step.
+      this.#failed.add(state);
+    }
+    return false;
+  }
+
+  /** Whether the current state has failed before. */
+  #hasFailedBefore(): boolean {
+    return this.#failed.size > 0 && this.#failed.has(this.#stateKey());
+  }
+
+  /**
+   * Returns a key for the current value and the remaining steps, which are all steps after the
+   * highest taken one, and the listed ones before it.
+   */
+  #stateKey(): string {
+    const units = [this.#value, this.#highest, this.#lastOpenStep()];
+    for (let at = this.#next[0]!; at !== 0 && at < this.#highest; at = this.#next[at]!) {
+      units.push(at);
+    }
+    units.push(0);
+    for (const stepClass of this.#openClasses) units.push(this.#open[stepClass]!.taken);
+    return units.join();
+  }
+}
+
+function isReadOnly(kind: number): boolean {
+  return kind === READ || kind === MISS;
+}
+
+function counterDirection(steps: readonly Step[]): number {
+  if (steps.every(({ amount }) => amount >= 0)) return 1;
+  return steps.every(({ amount }) => amount <= 0) ? -1 : 0;
+}

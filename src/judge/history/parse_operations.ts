@@ -1,0 +1,255 @@
+/**
+ * Parses the operation logs of a store's clients: one JSON object per line.
+ *
+ * ```json
+ * {"client":"c1","op":"put","key":"x","value":1,"start":12.001,"end":12.004}
+ * {"client":"c2","op":"get","key":"x","value":1,"start":12.01,"end":12.012}
+ * {"client":"c1","op":"cas","key":"x","old":1,"value":2,"result":true,"start":12.02,"end":12.025}
+ * {"client":"c3","op":"add","key":"hits","value":1,"start":12.03}
+ * ```
+ *
+ * A client may log a request without `end`, and log it again in full when the response arrives.
+ * Then its last request is known even if it is killed.
+ */
+
+import { MAX_PROBLEMS, type Problem, readLines } from "../../history/json_lines.ts";
+import { findDuplicateKey } from "../../history/duplicate_key.ts";
+import { isIntegerIn, type JsonObject } from "../../history/json_values.ts";
+import { parseRecord, parseTruncatedRecord } from "../../history/line_fields.ts";
+import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";
+
+/** The limit for `add`, which keeps sums of millions of amounts exact. */
+const MAX_AMOUNT = 2 ** 31;
+/** Values nested more deeply than this aren't compared. */
+const MAX_DEPTH = 100;
+/** Placeholder values for the fields that are missing from a truncated line. */
+const ANY_OPERATION = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
+/** Field names that clients may use by accident instead of `end`. */
+const MISNAMED_END =
+  /^(?:end|finish|stop|done|complete?|return)(?:ed)?[_ -]?(?:at|time|ts|[mun]s)?$/i;
+
+/** A truncated last line: its writer was killed, or is still writing. */
+export interface TruncatedLine {
+  readonly file: string;
+  readonly line: number;
+  /** Whether the missing part could explain an apparent violation. */
+  readonly mayExplain: boolean;
+}
+
+/** Reads the files of one history, one after the other. */
+export class OperationReader {
+  readonly operations: Operation[] = [];
+  /** The first unreadable lines. */
+  readonly problems: Problem[] = [];
+  /** The total number of unreadable lines. */
+  unreadable = 0;
+  /** At most one for each file. */
+  readonly cutLines: TruncatedLine[] = [];
+  /** Maps each request that has no response yet to its index in `operations`. */
+  readonly #pending = new Map<string, number>();
+  /**
+   * The pending requests that already have a result, by index. That is an error unless the response
+   * follows.
+   */
+  readonly #contradictory = new Map<number, Problem>();
+
+  /** Reads a UTF-8 file; `file` is its name in error reports. */
+  async read(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
+    let line = 0;
+    for await (const { lines, isTerminated } of readLines(bytes)) {
+      for (const text of lines) {
+        line++;
+        if (text !== null && text.trim() === "") continue;
+        const reason = this.#readLine(text, file, line);
+        if (reason === null) continue;
+        const isTruncated = !isTerminated && text !== null && this.#readTruncated(text, file, line);
+        if (!isTruncated) this.#refuse({ file, line, reason });
+      }
+    }
+    for (const problem of this.#contradictory.values()) this.#refuse(problem);
+    this.#contradictory.clear();
+  }
+
+  #refuse(problem: Problem): void {
+    this.unreadable++;
+    if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
+  }
+
+  /** Parses a line, which is null if it was too long. Returns the error, or null on success. */
+  #readLine(text: string | null, file: string, line: number): string | null {
+    if (text === null) return "Line too long: put each operation on its own line";
+    try {
+      const fields = parseRecord(text, "operation");
+      const duplicate = findDuplicateKey(text, fields);
+      if (duplicate !== null) {
+        return `${JSON.stringify(duplicate.slice(0, SHOWN_LENGTH))} occurs twice: write it once`;
+      }
+      const operation = toOperation(fields);
+      this.#add(operation);
+      const answer = answerWithoutEnd(operation);
+      if (answer !== null) {
+        const reason =
+          `"${answer}" is an answer, but there is no "end": add it, or remove "${answer}"`;
+        this.#contradictory.set(this.operations.length - 1, { file, line, reason });
+      }
+      return null;
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+      return error.message;
+    }
+  }
+
+  #add(operation: Operation): void {
+    const { client, op, key, value, old, start, end, failed } = operation;
+    const isPending = end === Infinity && !failed;
+    if (isPending || this.#pending.size > 0) {
+      const asked = JSON.stringify([client, op, key, op === "get" ? null : value, old, start]);
+      const index = this.#pending.get(asked);
+      if (index !== undefined && !isPending) {
+        this.operations[index] = operation;
+        this.#pending.delete(asked);
+        this.#contradictory.delete(index);
+        return;
+      }
+      if (isPending) this.#pending.set(asked, this.operations.length);
+    }
+    this.operations.push(operation);
+  }
+
+  /**
+   * Salvages what it can from a truncated line. Returns false if the line isn't the prefix of an
+   * operation.
+   */
+  #readTruncated(text: string, file: string, line: number): boolean {
+    const fields = parseTruncatedRecord(text);
+    if (fields === null) return false;
+    const { end: _end, result: _result, ...request } = fields;
+    if (tryOperation({ ...ANY_OPERATION, ...request }) === null) return false;
+    const answered = isNumber(fields.end) ? tryOperation(fields) : null;
+    const asked = tryOperation({ start: 0, ...request });
+    const isRead = fields.op === "get"; // A read without a response carries no information.
+    if (answered !== null) this.#add(answered);
+    else if (asked !== null && !isRead) {
+      this.#add("start" in request ? asked : { ...asked, start: -Infinity });
+    }
+    // A response may have been followed by `"failed":true`, and an unknown request may be any
+    // write.
+    this.cutLines.push({
+      file,
+      line,
+      mayExplain: answered !== null || (asked === null && !isRead),
+    });
+    return true;
+  }
+}
+
+/** Returns the field that holds a result although the operation has no `end`, or null. */
+function answerWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
+  if (end !== Infinity || failed) return null;
+  if (op === "get") return (value ?? null) === null ? null : "value";
+  const hasResult = op === "cas" ? result === true : op === "add" && isNumber(result);
+  return hasResult ? "result" : null;
+}
+
+/** Like `toOperation`, but returns null for invalid fields. */
+function tryOperation(fields: JsonObject): Operation | null {
+  try {
+    return toOperation(fields);
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}
+
+/** @throws {SyntaxError} naming the field, if the fields aren't a valid operation. */
+function toOperation(fields: JsonObject): Operation {
+  const { op, value, old, result, start, end = null, failed = false } = fields;
+  if (!isKind(op)) refuse("op", fields, `not one of ${OPERATION_KINDS.join(", ")}`);
+  const client = toName("client", fields);
+  const key = toName("key", fields);
+  if (!isNumber(start)) refuse("start", fields, "not a number");
+  if (end !== null && !isNumber(end)) refuse("end", fields, "not a number");
+  if (end !== null && end < start) refuse("end", fields, `before "start": ${start}`);
+  if (typeof failed !== "boolean") refuse("failed", fields, "neither true nor false");
+  if (!("end" in fields) && !failed) {
+    const name = Object.keys(fields).find((each) =>
+      isNumber(fields[each]) && MISNAMED_END.test(each)
+    );
+    if (name !== undefined) throw new SyntaxError(`"end" is missing: rename "${name}"`);
+  }
+  const isAnswered = end !== null && !failed;
+  if (op === "add") {
+    if (!isIntegerIn(value, -MAX_AMOUNT, MAX_AMOUNT)) {
+      refuse("value", fields, `not a whole number up to ${MAX_AMOUNT}`);
+    }
+    if (result !== undefined) checkValue("result", fields);
+  } else if (op !== "delete" && (op !== "get" || isAnswered)) checkValue("value", fields);
+  if (op === "cas") {
+    checkValue("old", fields);
+    if (isAnswered && typeof result !== "boolean") {
+      refuse("result", fields, "neither true (the value was replaced) nor false");
+    }
+  }
+  return {
+    client,
+    op,
+    key,
+    value: exactOrUndefined(value),
+    old: exactOrUndefined(old),
+    result: exactOrUndefined(result),
+    start,
+    end: end ?? Infinity,
+    failed,
+  };
+}
+
+/**
+ * Drops a value that can't be represented exactly. Any field that matters has already been
+ * validated.
+ */
+function exactOrUndefined(value: unknown): unknown {
+  return isExact(value, MAX_DEPTH) ? value : undefined;
+}
+
+function isKind(op: unknown): op is OperationKind {
+  return (OPERATION_KINDS as readonly unknown[]).includes(op);
+}
+
+function isNumber(value: unknown): value is number {
+  return typeof value === "number" && Number.isFinite(value);
+}
+
+function toName(name: "client" | "key", fields: JsonObject): string {
+  const value = fields[name];
+  if (typeof value === "string") return value;
+  if (isNumber(value)) return String(value);
+  refuse(name, fields, "neither a text nor a number");
+}
+
+/** Throws if a value is missing or can't be compared exactly. */
+function checkValue(name: string, fields: JsonObject): void {
+  const value = fields[name];
+  if (value === undefined) {
+    throw new SyntaxError(`"${name}" is missing: write null if there was no value`);
+  }
+  if (isExact(value, MAX_DEPTH)) return;
+  refuse(name, fields, "a number beyond 2^53 or nested too deeply: write it as a text");
+}
+
+function isExact(value: unknown, depth: number): boolean {
+  if (typeof value === "number") return !Number.isInteger(value) || Number.isSafeInteger(value);
+  if (typeof value !== "object" || value === null) return true;
+  return depth > 0 && Object.values(value).every((part) => isExact(part, depth - 1));
+}
+
+const SHOWN_LENGTH = 40;
+
+/** Throws an error that shows a field's value and what is wrong with it. */
+function refuse(name: string, fields: JsonObject, fault: string): never {
+  const value = fields[name];
+  if (value === undefined) throw new SyntaxError(`"${name}" is missing`);
+  const isComposed = typeof value === "object" && value !== null;
+  const text = !isComposed ? JSON.stringify(value) : Array.isArray(value) ? "a list" : "an object";
+  const shown = text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH - 3)}...` : text;
+  throw new SyntaxError(`"${name}" is ${shown}, ${fault}`);
+}

@@ -1,0 +1,99 @@
+/** Checks a single host and describes its problems. */
+
+import { nameList } from "../../../cli/quote.ts";
+import type { Millis } from "../../../base/process.ts";
+import { findPortOwner, freeBytes, trySessions } from "../../host/check/host_resources.ts";
+import type { HostProbeResult } from "../../host/check/network_probes.ts";
+import type { ProbePort } from "../../host/check/probe_messages.ts";
+import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
+import type { SshHost } from "../../host/ssh/ssh_host.ts";
+import type { InventoryHost } from "../hosts/inventory_file.ts";
+
+/** The disk space that a deployment needs: the unpacked executable, and the logs. */
+const EXECUTABLE_BYTES = 150e6;
+const LOG_BYTES = 50e6;
+const BYTES_PER_MB = 1e6;
+/** Smaller clock offsets are not reported. */
+const CLOCK_TOLERANCE_MS: Millis = 1000;
+const MS_PER_SECOND = 1000;
+
+/** Checks free disk space and ssh sessions, and returns the problems found. */
+export async function checkResources(
+  { roles }: InventoryHost,
+  ssh: SshHost,
+  isDeployed: boolean,
+): Promise<string[]> {
+  const problems: string[] = [];
+  try {
+    const free = await freeBytes(ssh, ssh.home);
+    const needed = isDeployed ? LOG_BYTES : LOG_BYTES + EXECUTABLE_BYTES;
+    if (free !== null && free < needed) {
+      const [has, needs] = [free, needed].map((bytes) => Math.floor(bytes / BYTES_PER_MB));
+      problems.push(
+        `only ${has} MB are free in ${ssh.home}: an experiment needs up to ${needs} MB`,
+      );
+    }
+    // One session per process, plus one to control them.
+    await trySessions(ssh, roles.size + 1);
+  } catch (error) {
+    problems.push((error as Error).message);
+  }
+  return problems;
+}
+
+/** Returns a line for each foreign program that holds one of the host's ports. */
+export async function findPortConflicts(
+  hosts: readonly InventoryHost[],
+  index: number,
+  { taken, sameAs }: HostProbeResult,
+  ssh: SshHost,
+  running: DeploymentState | null | undefined,
+): Promise<string[]> {
+  const ports = taken.filter((port) => !isDeploymentPort(hosts[index]!, port, running));
+  if (ports.length === 0) return [];
+  if (sameAs !== undefined) {
+    const other = hosts[sameAs]!.host;
+    return [`it is the same machine as ${other}: leave one of them out, or give it another port=`];
+  }
+  const owners = new Map<string, Set<number>>();
+  for (const port of ports) {
+    const owner = await findPortOwner(ssh, port).catch(() => null);
+    const what = owner === null ? "" : ` by ${owner}`;
+    owners.getOrInsertComputed(what, () => new Set()).add(port.port);
+  }
+  return Array.from(owners, ([owner, ports]) => {
+    const list = nameList(Array.from(ports).toSorted((a, b) => a - b).map(String));
+    return `${ports.size === 1 ? `port ${list} is` : `ports ${list} are`} already in use${owner}`;
+  });
+}
+
+/** Returns whether the port belongs to a process of the deployment. */
+function isDeploymentPort(
+  { roles, manager }: InventoryHost,
+  { port }: ProbePort,
+  running: DeploymentState | null | undefined,
+): boolean {
+  const role = roles.has("manager") && port === manager.port ? "manager" : "peer";
+  return running?.running.has(role) ?? false;
+}
+
+/** Returns informational notes about a host that is ready. */
+export function hostNotes(
+  host: InventoryHost,
+  { taken, clockMs, clockErrorMs }: HostProbeResult,
+  running: DeploymentState | null | undefined,
+): string[] {
+  const notes: string[] = [];
+  const roles = [...running?.running.keys() ?? []];
+  if (roles.length > 0) notes.push(`deployed: ${nameList(roles)}`);
+  const isPeerBusy = taken.some(({ transport, answers }) => transport === "udp" && !answers);
+  if (isPeerBusy) notes.push(`its peer is busy, so ${host.peer.port}/udp wasn't checked`);
+  if (Math.abs(clockMs) > CLOCK_TOLERANCE_MS + clockErrorMs) {
+    const direction = clockMs > 0 ? "ahead of" : "behind";
+    const seconds = Math.round(Math.abs(clockMs) / MS_PER_SECOND);
+    notes.push(
+      `its clock is ${seconds} s ${direction} this machine's, which doesn't affect the results`,
+    );
+  }
+  return notes;
+}

@@ -1,0 +1,120 @@
+/**
+ * Keeps a lab's remote processes running across lost connections, and notifies the user of them.
+ */
+
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import type { Millis } from "../../../base/process.ts";
+import { SupervisedHost } from "../../host/supervisor/supervised_host.ts";
+import type { RemoteLauncher } from "../../host/remote_launcher.ts";
+import type { SshHost } from "../../host/ssh/ssh_host.ts";
+import type { InventoryHost } from "./inventory_file.ts";
+import type { LabHosts } from "./lab_hosts.ts";
+
+/**
+ * A host stops all its processes after this long without contact. It allows for a laptop that
+ * sleeps over lunch.
+ */
+const ORPHAN_TIMEOUT_MS: Millis = 7_200_000;
+/** The environment variable that overrides the timeout, in milliseconds. */
+const ORPHAN_TIMEOUT_VARIABLE = "MPCOMM_LAB_SILENCE";
+/**
+ * The number of failed attempts to reach the compare host, while other hosts are reachable, before
+ * the lab stops trying. That takes one to eight minutes.
+ */
+const MAX_RECONNECT_ATTEMPTS = 30;
+
+/** The hosts on which a lab runs supervised processes. */
+export class SupervisedHosts {
+  readonly #labHosts: Pick<LabHosts, "connect">;
+  readonly #secret: string;
+  readonly #terminal: Terminal;
+  readonly #stop: AbortSignal;
+  readonly #maxAttempts: number;
+  readonly #hosts = new Map<InventoryHost, SupervisedHost>();
+  readonly #ports = new Map<InventoryHost, number>();
+
+  /**
+   * @param secret The line of the group's secret, which is passed to the remote processes.
+   * @param stop Cancels all attempts to reconnect.
+   */
+  constructor(
+    labHosts: Pick<LabHosts, "connect">,
+    secret: string,
+    terminal: Terminal,
+    stop: AbortSignal,
+    maxAttempts = MAX_RECONNECT_ATTEMPTS,
+  ) {
+    this.#labHosts = labHosts;
+    this.#secret = secret;
+    this.#terminal = terminal;
+    this.#stop = stop;
+    this.#maxAttempts = maxAttempts;
+  }
+
+  /** Returns a launcher for the executable `file` on a host. */
+  createLauncher(host: InventoryHost, ssh: SshHost, file: string): RemoteLauncher {
+    const abandoned = new AbortController();
+    let attempts = 0;
+    const supervised = new SupervisedHost(ssh, {
+      secret: this.#secret,
+      orphanTimeoutMs: Number(Deno.env.get(ORPHAN_TIMEOUT_VARIABLE)) || ORPHAN_TIMEOUT_MS,
+      connect: async () => {
+        try {
+          return await this.#labHosts.connect(host);
+        } catch (error) {
+          attempts = this.#reachesOther(host) ? attempts + 1 : 0;
+          // Without the comparison server, there won't be any results.
+          if (attempts === this.#maxAttempts && host.roles.has("compare")) abandoned.abort();
+          throw error;
+        }
+      },
+      stop: AbortSignal.any([this.#stop, abandoned.signal]),
+      onLost: (until) => {
+        if (this.#stop.aborted) return;
+        this.#terminal.warn(
+          `${host.host}: the connection was lost, but the run continues there: trying again until ` +
+            formatTime(until),
+        );
+      },
+      onReconnected: async (reconnected) => {
+        attempts = 0;
+        this.#terminal.notice(`${host.host}: connected again`);
+        const port = this.#ports.get(host);
+        if (port === undefined) return;
+        await reconnected.ports.forward(port).catch(({ message }) => {
+          this.#terminal.warn(`${host.host}: the live page can't be reached: ${message}`);
+        });
+      },
+    });
+    this.#hosts.set(host, supervised);
+    return supervised.createLauncher(file, host.peer.host);
+  }
+
+  /** Returns whether another host is connected, which rules out a local network failure. */
+  #reachesOther(host: InventoryHost): boolean {
+    return this.#hosts.entries().some(([other, { until }]) => other !== host && until === null);
+  }
+
+  /** Records a forwarded port, so that it is forwarded again after a reconnect. */
+  rememberForward(host: InventoryHost, port: number): void {
+    this.#ports.set(host, port);
+  }
+
+  /** Stops all remote processes, and warns about unreachable hosts. */
+  async close(): Promise<void> {
+    await Promise.all(this.#hosts.values().map((supervised) => supervised.close()));
+    for (const [{ host }, { until }] of this.#hosts) {
+      if (until === null) continue;
+      this.#terminal.warn(
+        `${host}: can't be reached; what the lab started there ends by itself by ${
+          formatTime(until)
+        }`,
+      );
+    }
+  }
+}
+
+/** Formats a date as local `hh:mm`. */
+function formatTime(date: Date): string {
+  return date.toTimeString().slice(0, "hh:mm".length);
+}

@@ -1,0 +1,76 @@
+/** Queries a host for free disk space, ssh session limits and the owners of ports. */
+
+import { shellQuote } from "../../../os/shell_quote.ts";
+import { closeInput } from "../launcher.ts";
+import { collect, findLine } from "../child_output.ts";
+import { FOLDER } from "../deploy/deployed_scripts.ts";
+import { SUPERVISOR_FOLDER } from "../supervisor/supervisor.ts";
+import type { ProbePort } from "./probe_messages.ts";
+import type { SshHost } from "../ssh/ssh_host.ts";
+
+const BYTES_PER_KB = 1024;
+
+/**
+ * Returns the bytes available to the user in a remote folder, or null if the host doesn't report
+ * them.
+ */
+export async function freeBytes(ssh: SshHost, folder: string): Promise<number | null> {
+  // -P prints one line per file system, however long its name.
+  const printed = await ssh.run(`df -Pk ${shellQuote(folder)} | awk 'END { print "free", $4 }'`);
+  const [, kilobytes] = /^free (\d+)$/m.exec(printed) ?? [];
+  return kilobytes === undefined ? null : Number(kilobytes) * BYTES_PER_KB;
+}
+
+/**
+ * Opens `count` concurrent sessions on the connection, and closes them again.
+ *
+ * @throws {Error} with a one-line message, if the host doesn't allow that many.
+ */
+export async function trySessions(ssh: SshHost, count: number): Promise<void> {
+  const sessions = Array.from({ length: count }, () => ssh.spawn("echo; exec cat >/dev/null"));
+  const errors = await Promise.all(sessions.map(async (session) => {
+    const stderr = collect(session.stderr);
+    if (await findLine(session.stdout, () => true)) return null;
+    const { code } = await session.status;
+    return await ssh.failure(code, await stderr) ?? "its shell exits immediately";
+  }));
+  await Promise.all(sessions.map(async (session) => {
+    await closeInput(session);
+    await session.status;
+  }));
+  const failure = errors.find((each) => each !== null);
+  if (failure !== undefined) throw new Error(failure);
+}
+
+/** Matches the start of the command line of an mpcomm process. */
+const OWN_COMMAND_PREFIX = /^.*\/mpcomm\.js /;
+const MAX_COMMAND_LENGTH = 60;
+
+/**
+ * Describes the remote process that holds a port by PID and command, or returns null if it is
+ * unknown.
+ */
+export async function findPortOwner(
+  ssh: SshHost,
+  { transport, port }: Pick<ProbePort, "transport" | "port">,
+): Promise<string | null> {
+  const listening = transport === "tcp" ? "-sTCP:LISTEN" : "";
+  const printed = await ssh.run(`PATH=$PATH:/usr/sbin:/sbin
+pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\).*/\\1/p'
+  lsof -nP -t -i${transport}:${port} ${listening}; } 2>/dev/null | head -n 1)
+[ -z "$pid" ] || echo "owner $pid $(ps -ww -o args= -p "$pid")"
+[ -z "$pid" ] || echo "folder $(readlink "/proc/$pid/cwd")"`);
+  const [, folder = ""] = /^folder (\S+)$/m.exec(printed) ?? [];
+  if (SUPERVISOR_FOLDER.test(folder)) {
+    return "another lab: wait for it, or if nobody needs it any more, end it with " +
+      `'rm -r ${folder}' on that host`;
+  }
+  const [, pid, command] = /^owner (\d+) (.*)$/m.exec(printed) ?? [];
+  if (pid === undefined || command === undefined) return null;
+  if (command.includes(`/${FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
+  const short = command.replace(OWN_COMMAND_PREFIX, "mpcomm ");
+  const cut = short.length > MAX_COMMAND_LENGTH
+    ? `${short.slice(0, MAX_COMMAND_LENGTH - 1)}…`
+    : short;
+  return `process ${pid}, ${cut}`;
+}

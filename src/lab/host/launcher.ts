@@ -1,0 +1,108 @@
+/** Launchers start a lab's processes, either on this machine or on a host over ssh. */
+
+import type { Millis } from "../../base/process.ts";
+import { spawnSelf } from "../../os/self_command.ts";
+
+export type OutputMode = "piped" | "inherit";
+
+/** A local or remote child process with piped streams. */
+export interface LabChild extends Pick<Deno.ChildProcess, "stdin" | "kill"> {
+  readonly stdout: ReadableStream<Uint8Array>;
+  readonly stderr: ReadableStream<Uint8Array>;
+  readonly status: Promise<{ readonly code: number }>;
+}
+
+/** Starts and stops mpcomm processes on one machine. */
+export interface Launcher {
+  /** Starts mpcomm in its own process group, so that Ctrl-C reaches only the lab. */
+  spawn(
+    args: readonly string[],
+    environment: Readonly<Record<string, string>>,
+    output: OutputMode,
+  ): LabChild;
+  /** Called when a process's output is no longer needed. */
+  release?(child: LabChild): void;
+  /** Asks a process to exit. */
+  terminate(child: LabChild): void;
+  /** Asks a process to stop its work and print its results. */
+  interrupt(child: LabChild): void;
+  /**
+   * Returns the error if the exit code and stderr come from ssh rather than from the process;
+   * otherwise null.
+   */
+  failure(code: number, stderr: string): Promise<string | null>;
+}
+
+export const LOCAL_LAUNCHER: Launcher = {
+  spawn(args, environment, output) {
+    return spawnSelf(args, {
+      env: environment,
+      stdin: "piped",
+      stdout: output,
+      stderr: output,
+      detached: true,
+    });
+  },
+  terminate,
+  interrupt: terminate,
+  failure: () => Promise.resolve(null),
+};
+
+function terminate(child: LabChild): void {
+  signalChild(child, "SIGTERM");
+  // A suspended process can't handle SIGTERM until it is continued.
+  if (Deno.build.os !== "windows") signalChild(child, "SIGCONT");
+}
+
+type Input = Pick<LabChild, "stdin">;
+
+/** Sends a signal to a child process, if it is still running. */
+export function signalChild(child: Pick<LabChild, "kill">, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch {
+    // The process has already exited.
+  }
+}
+
+/** Waits for a process to exit, and kills it after `ms`. */
+export async function waitOrKill(
+  child: Pick<LabChild, "kill" | "status">,
+  ms: Millis,
+  kill = () => signalChild(child, "SIGKILL"),
+): Promise<void> {
+  const timer = setTimeout(kill, ms);
+  await child.status;
+  clearTimeout(timer);
+}
+
+/** Writes text to a process's stdin, if it is still running. */
+export async function writeText(child: Input, text: string): Promise<void> {
+  await writeBytes(child, new TextEncoder().encode(text));
+}
+
+/** Writes bytes to a process's stdin, if it is still running. */
+export async function writeBytes(child: Input, bytes: Uint8Array): Promise<void> {
+  await stdinWriter(child).write(bytes).catch(() => {}); // The process has exited.
+}
+
+export async function closeInput(child: Input): Promise<void> {
+  await stdinWriter(child).close().catch(() => {}); // The process has exited, or its stdin is already closed.
+}
+
+/** Several functions may write to the same process, so they share a writer. */
+const writers = new WeakMap<Input, WritableStreamDefaultWriter<Uint8Array>>();
+
+function stdinWriter(child: Input): WritableStreamDefaultWriter<Uint8Array> {
+  const writer = writers.get(child) ?? child.stdin.getWriter();
+  writers.set(child, writer);
+  return writer;
+}
+
+/** The character that a terminal sends for Ctrl-C. */
+const END_OF_TEXT = "\x03";
+
+/** Forwards Ctrl-C through stdin to a process that signals don't reach. */
+export function forwardInterrupt(child: LabChild): void {
+  void writeText(child, END_OF_TEXT);
+}

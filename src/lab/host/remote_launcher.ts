@@ -1,0 +1,76 @@
+/**
+ * Launchers for processes on hosts reached over ssh.
+ *
+ * There are three kinds. Processes of {@linkcode sshLauncher} stop with the connection, supervised
+ * processes stop with the lab, and deployed processes run until the user stops them.
+ */
+
+import { RELAY_MARK } from "../../net/relay_frames.ts";
+import { commandLine } from "../../os/shell_quote.ts";
+import { OWN_HOST_VARIABLE } from "../../net/tcp_client.ts";
+import { closeInput, forwardInterrupt, type Launcher } from "./launcher.ts";
+import type { SshHost } from "./ssh/ssh_host.ts";
+
+/** An executable on another machine. */
+export interface RemoteExecutable {
+  readonly file: string;
+  /** The environment variables to run it with. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** A launcher for processes on another machine. */
+export interface RemoteLauncher extends Launcher, RemoteExecutable {
+  /**
+   * Prepares the machine after the executable has been installed.
+   *
+   * @throws {Error} with a one-line message, if that fails.
+   */
+  prepare?(): Promise<void>;
+}
+
+/**
+ * The option that passes the group's secret. An older mpcomm would ignore an environment variable
+ * and run unauthenticated; it rejects an unknown option.
+ */
+export const SECRET_OPTION = "--secret-file";
+
+/** Explains a process's error if it rejects {@linkcode SECRET_OPTION}; otherwise returns null. */
+export function explainTooOld(error: string): string | null {
+  if (!error.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
+  return "its mpcomm is too old for a closed group: use the executables of this version " +
+    "(--executables)";
+}
+
+/** Returns a script that execs the executable, with `extraEnvironment` added to its variables. */
+export function execScript(
+  { file, environment }: RemoteExecutable,
+  args: readonly string[],
+  extraEnvironment: Readonly<Record<string, string>> = {},
+): string {
+  const variables = Object.entries({ ...extraEnvironment, ...environment }).map((each) =>
+    each.join("=")
+  );
+  return `exec ${commandLine(["env", ...variables, file, ...args])}`;
+}
+
+/**
+ * Returns a launcher for processes that stop with the connection.
+ *
+ * @param address The host's advertised address, which the host itself may be unable to reach.
+ */
+export function sshLauncher(
+  ssh: Pick<SshHost, "spawn" | "failure">,
+  { file, environment }: RemoteExecutable,
+  address: string,
+): RemoteLauncher {
+  const own = { file, environment: { ...environment, [OWN_HOST_VARIABLE]: address } };
+  return {
+    ...own,
+    // The mark separates the login shell's output from mpcomm's.
+    spawn: (args, extraEnvironment) =>
+      ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(own, args, extraEnvironment)}`),
+    terminate: (child) => void closeInput(child),
+    interrupt: forwardInterrupt,
+    failure: (code, stderr) => ssh.failure(code, stderr),
+  };
+}

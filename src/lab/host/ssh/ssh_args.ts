@@ -1,0 +1,88 @@
+/**
+ * Builds arguments for `ssh`: options that override the user's configuration, and remote commands
+ * that any login shell can parse.
+ *
+ * ```ts
+ * import { remoteCommand } from "./ssh_args.ts";
+ *
+ * console.assert(remoteCommand("a|b") === `exec sh -c 'eval "$(printf %b "a\\0174b")"'`);
+ * ```
+ */
+
+import { programOutput } from "../../../os/subprocess.ts";
+
+/** Resets ssh options that would break our sessions if the user had changed them. */
+const DEFAULT_OPTIONS = ["StdinNull=no", "SessionType=default", "ForkAfterAuthentication=no"];
+/** The first OpenSSH version that has these options; older ones reject them. */
+const MIN_VERSION = [8, 7] as const;
+
+/**
+ * Detects the installed version of ssh.
+ *
+ * @returns The arguments to pass on every call.
+ * @throws {Error} with a one-line message, if ssh isn't installed.
+ */
+export async function detectSsh(): Promise<readonly string[]> {
+  try {
+    const { stderr } = await programOutput("ssh", { args: ["-V"] });
+    return defaultOptions(new TextDecoder().decode(stderr));
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+    throw new Error("there is no ssh on this machine: install the OpenSSH client");
+  }
+}
+
+/** Returns the arguments to pass on every call to this version of ssh. */
+export function defaultOptions(version: string): readonly string[] {
+  const [, major = 0, minor = 0] = (/OpenSSH_\D*(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
+  const [firstMajor, firstMinor] = MIN_VERSION;
+  const isSupported = major > firstMajor || major === firstMajor && minor >= firstMinor;
+  return isSupported ? DEFAULT_OPTIONS.flatMap((option) => ["-o", option]) : [];
+}
+
+/**
+ * Returns the `HostName` that ssh would use for a host, in lower case.
+ *
+ * @param name `[user@]host`, or an alias from ssh's configuration.
+ * @returns Null if ssh reports none; connecting will then show the error.
+ */
+export async function lookUpAlias(
+  name: string,
+  extraArgs: readonly string[],
+): Promise<string | null> {
+  const args = ["-G", ...extraArgs, "--", name];
+  const { stdout } = await programOutput("ssh", { args });
+  return /^hostname (\S+)$/m.exec(new TextDecoder().decode(stdout))?.[1]?.toLowerCase() ?? null;
+}
+
+/** Characters without a special meaning in any shell or in `printf`. */
+const PLAIN = /[A-Za-z0-9 _.,:=+/-]/;
+
+/**
+ * Returns a command that makes any login shell run the script in a POSIX shell, leaving stdin to
+ * the script.
+ *
+ * Shells differ in how they read quoted text: fish interprets `\'`, and csh `!` and line breaks. So
+ * all but plain characters are encoded as octal escapes for `printf`.
+ */
+export function remoteCommand(script: string): string {
+  const coded = Array.from(new TextEncoder().encode(script), (byte) => {
+    const character = String.fromCharCode(byte);
+    return PLAIN.test(character) ? character : `\\0${byte.toString(8).padStart(3, "0")}`;
+  });
+  return `exec sh -c 'eval "$(printf %b "${coded.join("")}")"'`;
+}
+
+/**
+ * A shell function: `detach COMMAND...` starts a command in its own process group, so that it
+ * outlives the connection.
+ */
+export const DETACH = `detach() {
+  if command -v setsid >/dev/null; then
+    setsid "$@" </dev/null >/dev/null 2>&1 &
+  else
+    set -m 2>/dev/null # Gives it its own process group. Some shells need a terminal for that.
+    nohup "$@" </dev/null >/dev/null 2>&1 &
+  fi
+}
+`;

@@ -1,0 +1,82 @@
+/**
+ * Turns the stderr of `ssh` into a one-line error that suggests a fix.
+ *
+ * ```ts
+ * import { explainSshError } from "./ssh_errors.ts";
+ *
+ * console.assert(explainSshError("ssh: connect to host a port 22: Connection refused\n") ===
+ *   "connect to host a port 22: Connection refused");
+ * ```
+ */
+
+import { shellQuote } from "../../../os/shell_quote.ts";
+import { lastLine } from "../child_output.ts";
+
+/** ssh's own exit code, as opposed to that of the command on the host. */
+export const SSH_FAILED = 255;
+
+/** Error patterns as of OpenSSH 9.2, each with our message for it. The first match wins. */
+const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
+  [
+    /HOST IDENTIFICATION HAS CHANGED[^]*key in (.*):\d+$[^]*^Host key for (.*) has changed[^]*failed/m,
+    (file, host) =>
+      "its host key has changed since ssh last saw it: if that is right, remove the old one with " +
+      `ssh-keygen -R ${shellQuote(host)}` +
+      (file.endsWith("/.ssh/known_hosts") ? "" : ` -f ${shellQuote(file)}`),
+  ],
+  [
+    /^Host key verification failed\.?\s+\S.*closed by/m,
+    () => "ssh doesn't know the host key of its jump host: log in to that once",
+  ],
+  [
+    /^Host key verification failed/m,
+    () => "ssh doesn't know its host key: log in once, or use --accept-new-host-keys",
+  ],
+  [
+    /^Permissions \d+ for '(.*)' are too open[^]*Permission denied/m,
+    (file) => `ssh ignores a key that others can read: chmod 600 ${shellQuote(file)}`,
+  ],
+  [
+    /Too many authentication failures/,
+    () =>
+      "too many authentication failures: tell ssh's configuration which key is right, with " +
+      "IdentityFile and IdentitiesOnly yes",
+  ],
+  [
+    /^(.*: Permission denied \(.*publickey.*\))\.?$/m,
+    (message) =>
+      `${message}: check the user and the key; one with a passphrase must be in an agent`,
+  ],
+  [
+    /Could not resolve hostname (.*?): (.*)$/m,
+    (name, why) => `there is no address for ${name} (${why}): check the name and your network`,
+  ],
+  [
+    /^channel \d+: open failed: (?:connect failed: )?(.*)$/m,
+    (why) => `its jump host can't connect to it: ${why}`,
+  ],
+  [
+    /Session open refused by peer|session request failed/i,
+    () => "it allows too few sessions per connection: see MaxSessions in its sshd's configuration",
+  ],
+  [/^(.*: Bad configuration option: .*)$/m, (message) => message],
+];
+
+/** Follow-up errors that ssh prints when a proxy command, such as a jump host's, has failed. */
+const FOLLOW_UP_ERROR = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
+
+/** Returns a one-line explanation of ssh's stderr, or null if it is empty. */
+export function explainSshError(stderr: string): string | null {
+  const text = stderr.replaceAll("\r", "");
+  for (const [pattern, format] of REASONS) {
+    const found = pattern.exec(text);
+    if (found !== null) return format(...found.slice(1));
+  }
+  const causes = text.split("\n").filter((line) => !FOLLOW_UP_ERROR.test(line)).join("\n");
+  return (lastLine(causes) ?? lastLine(text))?.replace(/^ssh: /, "") ?? null;
+}
+
+/** Returns whether the error could come from a machine that is still booting. */
+export function mayBeBooting(reason: string): boolean {
+  return /refused|timed out|No route to host|Host is down|reset by|booting up/i.test(reason);
+}

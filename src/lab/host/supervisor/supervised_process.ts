@@ -1,0 +1,148 @@
+/**
+ * A remote process that survives lost connections. Its output arrives as one continuous stream
+ * across reconnects.
+ */
+
+import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
+import { lastLine, readLines } from "../child_output.ts";
+import { closeInput, type LabChild, writeBytes } from "../launcher.ts";
+import type { SshHost } from "../ssh/ssh_host.ts";
+import { SSH_FAILED } from "../ssh/ssh_errors.ts";
+import { END_MARK, SUPERVISOR_GONE } from "./supervisor.ts";
+
+/** The exit code reported for a process that was abandoned before it exited. */
+const DETACHED_EXIT_CODE = 137;
+
+/** The part of an ssh connection that a supervised process uses. */
+export type SupervisedConnection = Pick<
+  SshHost,
+  "spawn" | "failure" | "closeReason" | "untilLost" | "endsWithInput" | "ports"
+>;
+
+/** A source of successive connections to one host. */
+export interface ConnectionSource {
+  /**
+   * Returns a connection other than the broken one. This may take hours.
+   *
+   * @throws {Error} with a one-line message, if reconnecting has failed permanently.
+   */
+  connection(broken: SupervisedConnection | null): Promise<SupervisedConnection>;
+}
+
+interface Exit {
+  readonly code: number;
+  /** The last lines of the process's stderr. */
+  readonly stderrTail: string;
+}
+
+/** A handle to a supervised process. Closing its stdin or killing it only detaches the handle. */
+export class SupervisedProcess implements LabChild {
+  readonly stdin: WritableStream<Uint8Array>;
+  readonly stdout: ReadableStream<Uint8Array>;
+  readonly stderr: ReadableStream<Uint8Array>;
+  readonly status: Promise<{ readonly code: number }>;
+  readonly #host: ConnectionSource;
+  readonly #follow: (from: number) => string;
+  readonly #ended = Promise.withResolvers<void>();
+  readonly #end = Promise.withResolvers<Exit>();
+  readonly #detached = Promise.withResolvers<null>();
+  #received = 0;
+  #session: Deno.ChildProcess | null = null;
+
+  /** @param follow Returns a script that prints the process's output from a byte offset. */
+  constructor(host: ConnectionSource, follow: (from: number) => string) {
+    this.#host = host;
+    this.#follow = follow;
+    this.stdin = new WritableStream({
+      write: async (bytes) => {
+        if (this.#session !== null) await writeBytes(this.#session, bytes);
+      },
+      close: () => this.kill(),
+    });
+    this.stdout = ReadableStream.from(this.#read());
+    this.status = this.#end.promise.then(({ code }) => ({ code }));
+    this.stderr = ReadableStream.from(this.#readStderr());
+  }
+
+  /** Resolves when the process exits, unless the handle was detached first. */
+  get ended(): Promise<void> {
+    return this.#ended.promise;
+  }
+
+  kill(): void {
+    this.#detached.resolve(null);
+    this.#end.resolve({ code: DETACHED_EXIT_CODE, stderrTail: "" });
+  }
+
+  async *#readStderr(): AsyncGenerator<Uint8Array> {
+    yield new TextEncoder().encode((await this.#end.promise).stderrTail);
+  }
+
+  async *#read(): AsyncGenerator<Uint8Array> {
+    try {
+      let ssh: SupervisedConnection | null = null;
+      do {
+        ssh = await Promise.race([this.#host.connection(ssh), this.#detached.promise]);
+      } while (ssh !== null && !(yield* this.#readFrom(ssh)));
+    } catch (error) {
+      this.#end.resolve({ code: SSH_FAILED, stderrTail: (error as Error).message });
+    } finally {
+      this.kill();
+    }
+  }
+
+  /**
+   * Yields the output that arrives over one connection, and returns whether the output is complete.
+   *
+   * @throws {Error} with a one-line message, if the output stops although the connection is open.
+   */
+  async *#readFrom(ssh: SupervisedConnection): AsyncGenerator<Uint8Array, boolean> {
+    const session = this.#session = ssh.spawn(this.#follow(this.#received));
+    const complete = Promise.withResolvers<null>();
+    let length = Infinity;
+    let code = 0;
+    let stderrTail = "";
+    const checkComplete = () => {
+      if (this.#received < length) return;
+      this.#end.resolve({ code, stderrTail });
+      complete.resolve(null);
+    };
+    void readLines(session.stderr, (line) => {
+      if (line === RELAY_MARK) stderrTail = "";
+      else if (!line.startsWith(END_MARK)) stderrTail += `${line}\n`;
+      else {
+        [code, length] = line.slice(END_MARK.length).split(/ +/).map(Number) as [number, number];
+        this.#ended.resolve();
+        checkComplete();
+      }
+    });
+    const output = skipPreamble(session.stdout);
+    let isOver = false;
+    let stop = () => {};
+    void Promise.race([complete.promise, this.#detached.promise]).then(() => {
+      isOver = true;
+      stop();
+    });
+    for (;;) {
+      // Avoid `Promise.race` here: each race with a long-pending promise would retain its chunk of
+      // output.
+      const next = Promise.withResolvers<IteratorResult<Uint8Array> | null>();
+      stop = () => next.resolve(null);
+      if (isOver) stop();
+      output.next().then(next.resolve, next.reject);
+      const part = await next.promise;
+      if (part === null) {
+        void closeInput(session);
+        return true;
+      }
+      if (part.done) break;
+      this.#received += part.value.length;
+      yield part.value;
+      checkComplete();
+    }
+    await session.status;
+    const reason = await ssh.failure(SSH_FAILED, stderrTail);
+    if (ssh.closeReason !== null) return false;
+    throw new Error(lastLine(stderrTail) === null ? SUPERVISOR_GONE : reason!);
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * The shell scripts that supervise a lab's processes on a host. The processes outlive the ssh
+ * connection, but not the lab.
+ *
+ * The supervisor is a shell that is detached from any connection. It holds its children's stdin
+ * open, so they exit whenever it does. It exits on the lab's command, or when heartbeats have
+ * stopped for too long. Its files are in one folder, which it removes on exit:
+ *
+ * - `secret`: the group's secret;
+ * - `ask`: a pipe for commands to the supervisor;
+ * - `over`: a pipe that closes when the supervisor exits;
+ * - `N.sh`, `N.in`, `N.out`, `N.err`, `N.code`: the script, streams and exit code of process N;
+ * - `N.run`: a pipe that closes when process N exits. It is removed just before that, so a reader
+ *   never blocks past the exit.
+ *
+ * All per-connection scripts exit with the supervisor, even if the host hasn't noticed that their
+ * connection is dead.
+ */
+
+import { RELAY_MARK } from "../../../net/relay_frames.ts";
+import { shellQuote } from "../../../os/shell_quote.ts";
+import { DETACH } from "../ssh/ssh_args.ts";
+
+/**
+ * The supervisor's file descriptors for its children's stdin, which limit how many can run at once.
+ * Shells only support single-digit descriptors.
+ */
+export const INPUT_FDS: readonly number[] = [4, 5, 6, 7, 8];
+
+/** Matches the path of a supervisor's folder. Removing the folder stops the supervisor. */
+export const SUPERVISOR_FOLDER = /\/mpcomm-[\da-f-]{36}$/;
+
+/** Precedes the folder's path in the output of `startScript` and `resumeScript`. */
+export const FOLDER_MARK = "mpcomm-folder ";
+
+/** Precedes a process's exit code and the length of its output. */
+export const END_MARK = "mpcomm-ended ";
+
+/** The error for a supervisor that no longer exists. */
+export const SUPERVISOR_GONE =
+  "what the lab started there has ended: the host rebooted, or it had no contact with this " +
+  "machine for too long";
+
+/** The grace period for processes to exit. */
+const EXIT_GRACE_S = 3;
+/** The delay before checking whether sshd has exited too. */
+const SETTLE_S = 1;
+/** The number of stderr lines to forward from a process. */
+const LAST_LINES = 50;
+
+/**
+ * The supervisor. $1: the number of ticks without a heartbeat after which it exits. $2: seconds per
+ * tick.
+ */
+const SUPERVISOR_SCRIPT = `folder=$PWD processes= quiet=0
+finish() { cd / && rm -rf "$folder"; kill -s KILL 0; }
+exec 3<>ask 9<>over
+{ while sleep "$2" && echo tick; do :; done >ask; } 3>&- 9>&- &
+while [ "$quiet" -lt "$1" ] && read -r word number input <&3; do
+  case $word in
+  tick)
+    quiet=$((quiet + 1))
+    [ -p ask ] || break ;; # Somebody has removed the folder.
+  alive) quiet=0 ;;
+  start)
+    eval "exec $input<>$number.in"
+    {
+      trap : TERM # To see the process's end.
+      exec 9<>"$number.run"
+      sh "./$number.sh" <"$number.in" >"$number.out" 2>"$number.err" 9>&-
+      echo "$?" >"$number.code"
+      rm "$number.run"
+    } 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- &
+    processes="$processes $!" ;;
+  end) break ;;
+  esac
+done
+trap '' TERM
+kill 0 # All that it has started.
+{ sleep ${EXIT_GRACE_S}; finish; } &
+[ -z "$processes" ] || wait $processes # Without a number, it waits for the sleep too.
+finish`;
+
+/**
+ * Forwards the lab's commands to the supervisor. End of input means either that the lab has exited,
+ * or that the connection has broken; in the latter case sshd exits too.
+ */
+const CONTROL_SCRIPT = `{ cat over; kill 0; } >/dev/null 2>&1 &
+exec 3>ask
+echo alive >&3
+echo "${FOLDER_MARK}$PWD"
+while read -r word; do echo "$word" >&3; done
+sleep ${SETTLE_S}
+kill -0 "$PPID" 2>/dev/null || kill 0
+echo end >&3
+wait`;
+
+/**
+ * Returns a script that starts a supervisor, which exits after `ticks` ticks without a heartbeat.
+ * The script reads the secret from its first input line, to keep it off any command line.
+ */
+export function startScript(ticks: number, tickS: number): string {
+  return `${DETACH}umask 077
+IFS= read -r secret || exit 1
+folder=\${TMPDIR:-/tmp}/mpcomm-${crypto.randomUUID()}
+mkdir "$folder" && cd "$folder" && mkfifo ask over && cat >secret <<END || exit 1
+$secret
+END
+printf %s ${shellQuote(SUPERVISOR_SCRIPT)} >supervisor || exit 1
+detach sh ./supervisor ${ticks} ${tickS}
+${CONTROL_SCRIPT}`;
+}
+
+/** Returns a script that reattaches to a running supervisor. */
+export function resumeScript(folder: string): string {
+  return `${enterFolder(folder)}${CONTROL_SCRIPT}`;
+}
+
+/**
+ * Returns a script that starts process `n` unless it is already started, and streams its output
+ * from byte offset `from`. When the process exits, the script prints the tail of the process's
+ * stderr and the total output length to stderr. The script's stdin is passed to the process.
+ *
+ * @param input One of {@linkcode INPUT_FDS} that no running process uses.
+ */
+export function followScript(
+  folder: string,
+  n: number,
+  input: number,
+  script: string,
+  from: number,
+): string {
+  return `${enterFolder(folder)}if [ ! -f ${n}.sh ]; then
+  mkfifo ${n}.in ${n}.run && : >${n}.out && printf %s ${shellQuote(script)} >${n}.sh || exit 1
+  echo start ${n} ${input} >ask
+fi
+echo '${RELAY_MARK}'
+echo '${RELAY_MARK}' >&2
+tail -c +${from + 1} -f ${n}.out &
+{
+  cat ${n}.run 2>/dev/null
+  tail -n ${LAST_LINES} ${n}.err
+  echo "${END_MARK}$(cat ${n}.code) $(wc -c <${n}.out)"
+  cat over 2>/dev/null
+  kill 0
+} >&2 &
+cat 1<>${n}.in
+kill 0`;
+}
+
+function enterFolder(folder: string): string {
+  return `cd ${shellQuote(folder)} 2>/dev/null || { echo ${
+    shellQuote(SUPERVISOR_GONE)
+  } >&2; exit 1; }\n`;
+}

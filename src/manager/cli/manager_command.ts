@@ -1,0 +1,64 @@
+/**
+ * `mpcomm manager`: the group manager.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import type { Command } from "../../cli/command.ts";
+import { maybe, outputOptions, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { listenAddress } from "../../cli/values/address.ts";
+import { file } from "../../cli/values/path.ts";
+import type { ManagerOptions } from "./run_manager.ts";
+
+const parser = merge(
+  object("Options", {
+    listen: maybe(
+      "--listen",
+      listenAddress(),
+      "Where to listen (TCP); port 0 means any free port, which is printed (default: " +
+        "127.0.0.1:5678, or 0.0.0.0:5678 with a secret)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where others reach the manager, behind NAT or in a cloud, which is printed " +
+        "for their --manager; port 0 means the port of --listen (default: the address of --listen)",
+    ),
+    state: maybe(
+      "--state",
+      file(),
+      "The file that stores the possible members of each group of programs (default: under " +
+        "$XDG_STATE_HOME or ~/.local/state; none with port 0)",
+    ),
+    fresh: toggle(
+      ["--fresh"],
+      "Forget the stored groups of programs. If one is still running and can't reach the " +
+        "manager, a second group with its name may start",
+    ),
+  }),
+  secretOptions,
+  serviceOptions,
+  outputOptions,
+);
+
+export const command: Command<ManagerOptions> = {
+  usage: ["manager [OPTIONS]"],
+  description: [
+    "Runs the group manager, a TCP registry where peers register and look up the other peers. A " +
+    "peer that dies is removed from the list shortly afterwards.",
+    "A member of a group of programs stays listed while it may be alive, even across a restart " +
+    "of the manager, so that no second group with its name starts.",
+  ],
+  parser,
+  examples: {
+    "manager": "for processes on this machine",
+    "manager --listen 0.0.0.0:5678": "for processes on other machines too",
+    "manager --listen [::1]:0 --json": "any port, printed as JSON",
+  },
+  async run(options, terminal) {
+    return await (await import("./run_manager.ts")).runManager(options, terminal);
+  },
+};

@@ -1,0 +1,28 @@
+/**
+ * The metrics of `mpcomm manager`.
+ *
+ * @module
+ */
+
+import { SERVER_METRICS } from "../../cli/common_metrics.ts";
+import { gauge, labeled, type Metrics } from "../../os/metrics.ts";
+import { type ManagerStats } from "../host/manager_server.ts";
+
+export const MANAGER_METRICS: Metrics<ManagerStats> = {
+  ...SERVER_METRICS,
+  mpcomm_manager_members: gauge("Registered processes", ({ members }) => members),
+  mpcomm_manager_changes_total: labeled(
+    "change",
+    "counter",
+    "Processes that joined, left, expired because they were silent, or were replaced",
+    ({ changes }) => Object.entries(changes),
+  ),
+  mpcomm_manager_lost: gauge(
+    "Members of groups of programs that are silent, but may be alive",
+    ({ lost }) => lost,
+  ),
+  mpcomm_manager_state_unsaved: gauge(
+    "1 while the state file can't be written",
+    ({ isUnsaved }) => Number(isUnsaved),
+  ),
+};

@@ -1,0 +1,171 @@
+/**
+ * Runs `mpcomm manager` and `mpcomm manager list`.
+ *
+ * @module
+ */
+
+import { inputError } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../cli/service.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { resolveHost } from "../../net/resolve.ts";
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { formatTable } from "../../base/table.ts";
+import { listLostInGroups, listMembers } from "../host/manager_client.ts";
+import {
+  type ManagerOptions as ManagerServerOptions,
+  ManagerServer,
+} from "../host/manager_server.ts";
+import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
+import {
+  advertisedField,
+  printReachability,
+  warnAboutMalformed,
+  warnIfExposed,
+} from "../../cli/warnings.ts";
+import { MANAGER_METRICS } from "./manager_metrics.ts";
+
+export interface ManagerOptions extends SecretOptions, ServiceOptions, OutputOptions {
+  readonly listen: Address | undefined;
+  readonly advertise: Address | undefined;
+  readonly state: string | undefined;
+  readonly fresh: boolean;
+}
+
+export interface ManagerListOptions extends SecretOptions, OutputOptions {
+  readonly manager: Address;
+}
+
+const DEFAULT_PORT = 5678;
+
+/** Runs the manager until a signal stops it, and returns the exit code. */
+export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
+  using signals = catchSignals({ terminal });
+  const authenticator = await createAuthenticator(options, terminal);
+  const host = authenticator.seal === null ? "127.0.0.1" : "0.0.0.0";
+  const wanted = options.listen ?? { host, port: DEFAULT_PORT };
+  const manager = await listen(wanted, {
+    authenticator,
+    store: await stateFile(wanted, options, terminal),
+    onChange: ({ type, member: { name, udp } }) => {
+      terminal.event({ event: "member", change: type, name, address: formatAddress(udp) });
+      terminal.print(`${name} (${formatAddress(udp)}) ${CHANGES[type]}`);
+    },
+  });
+  try {
+    const address = formatAddress(manager.address);
+    terminal.event({
+      event: "listening",
+      address,
+      ...advertisedField(manager.address, options.advertise),
+    });
+    terminal.print(`Group manager at ${address}; Ctrl-C stops it`);
+    const { lost } = manager.stats;
+    if (lost > 0) {
+      terminal.print(
+        `Members of groups of programs that may still be alive: ${lost}; mpcomm manager list ` +
+          "shows them",
+      );
+    }
+    printReachability(manager.address, terminal, options.advertise);
+    warnIfExposed(manager.address.host, authenticator, terminal);
+    serve(terminal, authenticator, MANAGER_METRICS, () => manager.stats);
+    await Promise.race([signals.untilStopped(), stopAtEndOfInput()]);
+  } finally {
+    await manager.close();
+  }
+  warnAboutMalformed(manager.counters.malformed, terminal);
+  return signals.exitCode(0);
+}
+
+/**
+ * Opens the state file. With port 0 there is none by default, since clients can't find the manager
+ * after a restart.
+ */
+async function stateFile(
+  { host, port }: Address,
+  { state, fresh }: ManagerOptions,
+  terminal: Terminal,
+): Promise<ManagerStateFile | undefined> {
+  if (state === undefined && port === 0) return undefined;
+  // If the host doesn't resolve, listening reports the error.
+  const path = state ?? defaultStatePath({ host: await resolveHost(host).catch(() => host), port });
+  return new ManagerStateFile({
+    path,
+    isChosen: state !== undefined,
+    isFresh: fresh,
+    onWarning: (reason) => terminal.warn(reason),
+  });
+}
+
+/** Starts the manager. If another manager holds the port, the error suggests using that one. */
+async function listen(address: Address, options: ManagerServerOptions): Promise<ManagerServer> {
+  try {
+    return await ManagerServer.listen(address, options);
+  } catch (error) {
+    if (error instanceof StateFileError) throw inputError(error);
+    if (!((error as Error).cause instanceof Deno.errors.AddrInUse)) throw error;
+    const { host, port } = address;
+    const existing = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
+    const isManager = await listMembers(existing, {
+      timeoutMs: 1000,
+      authenticator: options.authenticator,
+    })
+      .then(() => true, () => false);
+    if (!isManager) throw error;
+    throw new Error(
+      `${
+        (error as Error).message
+      } by another group manager: use that one, or stop it with Ctrl-C ` +
+        "in its terminal",
+    );
+  }
+}
+
+const CHANGES = {
+  joined: "joined",
+  left: "left",
+  expired: "stopped responding",
+  replaced: "was replaced",
+} as const;
+
+/** Prints the registered processes, and returns the exit code. */
+export async function runManagerList(
+  options: ManagerListOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const authenticator = await createAuthenticator(options, terminal);
+  const members = await listMembers(options.manager, { authenticator });
+  for (const { name, udp, control, region, ageMs } of members) {
+    terminal.event({
+      event: "member",
+      name,
+      address: formatAddress(udp),
+      control: formatAddress(control),
+      region,
+      ageMs,
+    });
+  }
+  if (members.length === 0) terminal.result("No process is registered");
+  else {
+    terminal.result(formatTable(
+      ["name", "address", "control", "region", "registered"],
+      members.map(({ name, udp, control, region, ageMs }) => [
+        name,
+        formatAddress(udp),
+        formatAddress(control),
+        region ?? "-",
+        `${Math.round(ageMs / 1000)} s ago`,
+      ]),
+      { styleHeader: (text) => terminal.bold(text) },
+    ));
+  }
+  // Print these on stderr, because scripts count the lines of the list.
+  for (const { name, udp } of await listLostInGroups(options.manager, { authenticator })) {
+    terminal.warn(`${name} (${formatAddress(udp)}) is silent, but may still be alive`);
+  }
+  return 0;
+}

@@ -1,0 +1,71 @@
+/**
+ * Chooses the address that a process registers, and uses the manager's replies to detect when other
+ * machines can't reach it.
+ */
+
+import { externalHosts, isOwnHost } from "../../net/own_addresses.ts";
+import { resolveHost } from "../../net/resolve.ts";
+import { openTcp } from "../../net/tcp_client.ts";
+import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
+import type { ManagerReply, Registrant } from "../wire/manager_messages.ts";
+
+/** The addresses at which the manager is reached, and at which it sees the process. */
+type ObservedAddresses = Partial<
+  Pick<ManagerReply & { type: "registered" }, "reachedAt" | "seenAt">
+>;
+
+/**
+ * Returns whether the manager is reached through loopback. A machine's own name often resolves to
+ * it.
+ */
+export async function isLocalManager(manager: Address, timeoutMs?: number): Promise<boolean> {
+  const options = timeoutMs === undefined ? {} : { timeoutMs };
+  return isLoopback(await resolveHost(manager.host, options).catch(() => manager.host));
+}
+
+/**
+ * Returns the registrant with addresses that other machines can reach. A local manager would list a
+ * wildcard address as loopback, so if other machines can reach that manager, this substitutes the
+ * host that they use.
+ */
+export async function withReachableAddresses(
+  registrant: Registrant,
+  manager: Address,
+): Promise<Registrant> {
+  const { udp, control } = registrant;
+  if (!isUnspecified(udp.host)) return registrant;
+  const host = await findOutwardHost(manager, udp.host.includes(":") ? 6 : 4);
+  if (host === null) return registrant;
+  const at = (address: Address) => isUnspecified(address.host) ? { ...address, host } : address;
+  return { ...registrant, udp: at(udp), control: at(control) };
+}
+
+/** Returns the address at which other machines can reach a local manager, or null if they can't. */
+export async function findOutwardHost(manager: Address, family: 4 | 6): Promise<string | null> {
+  for (const host of externalHosts(family)) {
+    const isOpen = await openTcp("manager", { host, port: manager.port }, { timeoutMs: 1000 })
+      .then((connection) => (connection.close(), true), () => false);
+    if (isOpen) return host;
+  }
+  return null;
+}
+
+/**
+ * Returns advice for the user if the manager's reply shows that others can't reach the registered
+ * address; otherwise null.
+ */
+export function unreachableAdvice(
+  { host, port }: Address,
+  manager: Address,
+  { reachedAt, seenAt }: ObservedAddresses,
+): string | null {
+  if (isLoopback(host)) {
+    if (reachedAt === undefined) return null;
+    const at = formatAddress({ host: reachedAt, port: manager.port });
+    return `others are on other machines, which can't reach ${host}: start this with --manager ${at}`;
+  }
+  if (seenAt === undefined || isOwnHost(seenAt) || !isOwnHost(host)) return null;
+  return `the manager sees this machine at ${seenAt}, not ${host}: if that is NAT, forward a port, ` +
+    `and name it with --listen ${formatAddress({ host, port })} ` +
+    `--advertise ${formatAddress({ host: seenAt, port })}`;
+}

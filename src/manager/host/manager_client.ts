@@ -1,0 +1,527 @@
+/** The client of the group manager: keeps a process registered, and reads the list of members. */
+
+import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
+import {
+  decodeManagerReply,
+  type LostMember,
+  type ManagerReply,
+  type ManagerRequest,
+  type Member,
+  type Registrant,
+  type Report,
+} from "../wire/manager_messages.ts";
+import { parseGroupName, type ReportedView } from "../protocol/group_record.ts";
+import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
+import {
+  findOutwardHost,
+  isLocalManager,
+  unreachableAdvice,
+  withReachableAddresses,
+} from "./advertised_address.ts";
+import { type Authenticator, ClosedInHandshake, RejectedError } from "../../net/authenticator.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { pause } from "../../os/pause.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import { explainWrongServer } from "../../net/identify_server.ts";
+
+export type { Member };
+
+export interface RequestOptions {
+  /** Authenticates and encrypts the connection, if the group has a secret. */
+  readonly authenticator?: Authenticator | undefined;
+  /**
+   * The timeout for connecting, and again for the reply.
+   *
+   * @default {5000}
+   */
+  readonly timeoutMs?: number;
+  /** Cancels the request. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The manager is unreachable or doesn't reply. Retrying may help. */
+class ManagerUnavailable extends Error {}
+
+/**
+ * Sends one request to a manager, and returns the reply.
+ *
+ * @throws {Error} with a one-line message that names the manager, if it is unreachable, times out,
+ * sends an invalid reply, or refuses the request.
+ */
+export async function askManager(
+  manager: Address,
+  request: ManagerRequest,
+  options: RequestOptions = {},
+): Promise<Exclude<ManagerReply, { type: "error" }>> {
+  const { timeoutMs = 5000, signal, authenticator } = options;
+  const connection = await connectTcp("manager", manager, {
+    timeoutMs,
+    deadlineMs: timeoutMs,
+    isServer: true,
+    authenticator,
+    ...(signal && { signal }),
+  }).catch((error: Error) => {
+    const { message, cause } = error;
+    throw cause instanceof RejectedError && !(cause instanceof ClosedInHandshake)
+      ? error
+      : new ManagerUnavailable(message, { cause });
+  });
+  const where = `The manager at ${formatAddress(manager)}`;
+  const cancel = () => connection.close();
+  signal?.addEventListener("abort", cancel);
+  try {
+    void connection.send(request);
+    const answer = await connection.receive();
+    if (answer === undefined) {
+      throw new ManagerUnavailable(`${where} didn't answer (${connection.closeReason})`);
+    }
+    const reply = decodeReply(answer, manager);
+    if (reply.type === "error") throw new Error(`${where} refused: ${reply.reason}`);
+    return reply;
+  } catch (error) {
+    throw signal?.aborted
+      ? error
+      : await explainWrongServer("manager", manager, error as Error, authenticator);
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+    connection.close();
+  }
+}
+
+/** The options for waiting for a manager that is down, or whose name doesn't resolve yet. */
+export interface Retry {
+  /** Cancels the wait; its reason is thrown. */
+  readonly signal: AbortSignal;
+  /** Called for the first failure only. */
+  readonly onWarning: (reason: string) => void;
+}
+
+/**
+ * Repeats `attempt` while the manager is unavailable. Without `retry` there is only one attempt.
+ *
+ * @throws {Error} if retrying can't help, as with a wrong secret or another program on the port.
+ */
+export async function retryWhileUnavailable<Result>(
+  attempt: () => Promise<Result>,
+  retry: Retry | undefined,
+): Promise<Result> {
+  for (let failures = 1;; failures++) {
+    retry?.signal.throwIfAborted();
+    try {
+      return await attempt();
+    } catch (error) {
+      retry?.signal.throwIfAborted();
+      if (retry === undefined || !(error instanceof ManagerUnavailable)) throw error;
+      if (failures === 1) retry.onWarning(`${error.message}; trying again`);
+      await pause(backoffMs(failures), retry.signal);
+    }
+  }
+}
+
+export interface MemberList {
+  /** In order of registration. */
+  readonly members: readonly Member[];
+  /**
+   * Whether the list includes every process that can reach the manager. After a restart, the
+   * processes need some time to register again.
+   */
+  readonly isComplete: boolean;
+  /** The processes that have stopped renewing, but may still be alive. */
+  readonly lost: readonly LostMember[];
+  /**
+   * Whether the list is specific to the requested group. Older managers list all processes, and
+   * can't forget one.
+   */
+  readonly isForGroup: boolean;
+  /** The source host of the request as the manager saw it; only in a group's list. */
+  readonly seenAt: string | undefined;
+}
+
+/**
+ * Lists the registered processes or, with `group`, the possible members of that group of programs.
+ *
+ * @throws {Error} like {@linkcode askManager}.
+ */
+export async function readList(
+  manager: Address,
+  options: RequestOptions & { readonly group?: string | undefined } = {},
+): Promise<MemberList> {
+  const { group } = options;
+  const reply = await askManager(manager, { type: "list", ...(group && { group }) }, options);
+  if (reply.type !== "members") throw unexpected(manager, reply);
+  const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
+  const isComplete = upMs >= COMPLETE_AFTER_MS && !isTruncated;
+  return { members, isComplete, lost, isForGroup: reply.group !== undefined, seenAt };
+}
+
+/**
+ * Returns the lost members of all groups of programs in the manager's list.
+ *
+ * @throws {Error} like {@linkcode askManager}.
+ */
+export async function listLostInGroups(
+  manager: Address,
+  options: RequestOptions = {},
+): Promise<readonly LostMember[]> {
+  const all = await readList(manager, options);
+  const groups = [...all.members, ...all.lost].flatMap(({ name }) => parseGroupName(name) ?? []);
+  const advertised: LostMember[] = [];
+  for (const group of new Set(groups)) {
+    // Only a group's own list has its superseded members.
+    const { lost } = await readList(manager, { ...options, group });
+    advertised.push(...lost.filter(({ name }) => parseGroupName(name) === group));
+  }
+  return advertised;
+}
+
+/**
+ * Declares members of a group of programs dead. Requires a manager whose list has `isForGroup`.
+ *
+ * @throws {Error} like {@linkcode askManager}.
+ */
+export async function askToForget(
+  manager: Address,
+  request: ForgetRequest,
+  options: RequestOptions = {},
+): Promise<ForgetOutcome> {
+  const reply = await askManager(manager, { type: "forget", ...request }, options);
+  const { type } = reply;
+  if (type === "forgotten" || type === "heard" || type === "unknown") return type;
+  throw unexpected(manager, reply);
+}
+
+/** The interval for polling whether a process still renews its lease. */
+const RENEWAL_POLL_MS = 250;
+
+/**
+ * Makes the manager forget the lost and silent processes called `name` in a group of programs, at
+ * an operator's request. If one holds a lease, this waits a few seconds until it renews or is
+ * overdue.
+ *
+ * @returns `heard` if nothing was forgotten because the process renews its lease; `unknown` if the
+ * manager lists no such process; `unsupported` if the manager is too old.
+ * @throws {Error} like {@linkcode askManager}.
+ */
+export async function forgetMember(
+  manager: Address,
+  group: string,
+  name: string,
+  options: RequestOptions = {},
+): Promise<ForgetOutcome | "unsupported"> {
+  const listed = `${group}/${name}`;
+  const since = performance.now();
+  for (;;) {
+    const waitedMs = performance.now() - since;
+    const { members, isForGroup } = await readList(manager, { ...options, group });
+    if (!isForGroup) return "unsupported";
+    const outcome = await askToForget(manager, { by: "operator", name: listed }, options);
+    const silentMs = members.find((member) => member.name === listed)?.silentMs ?? Infinity;
+    if (outcome !== "heard" || silentMs < waitedMs) return outcome;
+    await pause(RENEWAL_POLL_MS, options.signal);
+  }
+}
+
+/**
+ * Returns the registered members, in order of registration.
+ *
+ * @throws {Error} like {@linkcode askManager}.
+ */
+export async function listMembers(
+  manager: Address,
+  options: RequestOptions = {},
+): Promise<readonly Member[]> {
+  return (await readList(manager, options)).members;
+}
+
+/**
+ * Returns the default listen address, with port 0. The host is the local address from which the
+ * manager is reached, so that the group's other machines can reach it too. For a manager on
+ * loopback it is 127.0.0.1, or 0.0.0.0 if the group has a secret and other machines can reach that
+ * manager. With `retry`, this first waits until the manager replies.
+ *
+ * @throws {Error} with a one-line message that names the manager, if it is unreachable.
+ */
+export async function defaultListenAddress(
+  manager: Address,
+  options: Pick<RequestOptions, "timeoutMs" | "authenticator"> & {
+    readonly retry?: Retry | undefined;
+  } = {},
+): Promise<Address> {
+  const { timeoutMs = 5000, authenticator, retry } = options;
+  if (retry !== undefined) {
+    const ask = () => listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
+    await retryWhileUnavailable(ask, retry);
+  }
+  const isPublic = authenticator?.seal && await findOutwardHost(manager, 4) !== null;
+  const here = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
+  if (isLoopback(manager.host)) return here;
+  const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
+  const { host } = connection.local;
+  connection.close();
+  return isLoopback(host) ? here : { host, port: 0 };
+}
+
+/**
+ * The state of a registration.
+ *
+ * - `registered`: the process is in the list.
+ * - `unreachable`: the manager is down or refuses, and retries continue. The process may still be
+ *   listed.
+ * - `replaced`: the process `by` has taken its name or one of its addresses. It doesn't register
+ *   again by itself, but still reports its view.
+ */
+export type RegistrationState =
+  | { readonly type: "registered" }
+  | { readonly type: "unreachable"; readonly reason: string }
+  | { readonly type: "replaced"; readonly by: string };
+
+/**
+ * The delay after the first failure. It doubles each time, with jitter so that a group's retries
+ * spread out.
+ */
+const RETRY_MS = 250;
+
+/**
+ * The maximum delay, which bounds how long a process is missing from a restarted manager's list.
+ */
+const MAX_RETRY_MS = 3000;
+
+/** After this uptime, every process that can reach a manager has registered again. */
+const COMPLETE_AFTER_MS = MAX_RETRY_MS + 500;
+
+function backoffMs(failures: number): number {
+  return Math.min(RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS) * (0.5 + Math.random() / 2);
+}
+
+export interface RegistrationOptions extends Pick<RequestOptions, "authenticator"> {
+  /**
+   * The timeout for connecting to the manager, and again for its reply.
+   *
+   * @default {5000}
+   */
+  readonly timeoutMs?: number;
+  /**
+   * The timeout for closing, including a pending request.
+   *
+   * @default {1000}
+   */
+  readonly closeMs?: number;
+  /** Called when the state changes, and on each new registration. */
+  readonly onState?: (state: RegistrationState) => void;
+  /**
+   * Called once with advice for the user, if the registered address is unreachable from the other
+   * members' machines.
+   */
+  readonly onHidden?: (advice: string) => void;
+}
+
+/** A process's entry in the manager's list, renewed until it is closed. */
+export class Registration {
+  readonly #manager: Address;
+  readonly #registrant: Registrant;
+  /** The registrant with the addresses at which others can currently reach it. */
+  #advertised: Registrant;
+  readonly #options: RegistrationOptions;
+  readonly #abort = new AbortController();
+  #state: RegistrationState = { type: "registered" };
+  /** The current lease, once one has been granted. */
+  #lease: { readonly id: string; readonly leaseMs: number } | undefined;
+  #failures = 0;
+  /** Whether the manager is reached through loopback. */
+  readonly #isBeside: boolean;
+  #hasWarnedHidden = false;
+  #hasExisted: boolean | undefined;
+  /**
+   * The view to report. After the process leaves a view, that view is kept until it has been
+   * reported once.
+   */
+  #view: ReportedView | null = null;
+  #isInView = false;
+  /** Whether to take the name back from a process that replaced this one. */
+  #isReclaiming = false;
+  #isClosing = false;
+  /** Cuts short the wait before the next request. */
+  #wake = new AbortController();
+  #renewing: Promise<void> = Promise.resolve();
+  #closed: Promise<void> | undefined;
+
+  /**
+   * Registers a process and keeps it registered: renews after a third of the lease, registers again
+   * if the manager was restarted, and retries while the manager is down.
+   *
+   * @throws {Error} with a one-line message that names the manager, if the first registration
+   * fails.
+   */
+  static async open(
+    manager: Address,
+    registrant: Registrant,
+    options: RegistrationOptions = {},
+  ): Promise<Registration> {
+    const isManagerLocal = await isLocalManager(manager, options.timeoutMs);
+    const registration = new Registration(manager, registrant, options, isManagerLocal);
+    await registration.#register();
+    registration.#renewing = registration.#renewLoop();
+    return registration;
+  }
+
+  private constructor(
+    manager: Address,
+    registrant: Registrant,
+    options: RegistrationOptions,
+    isManagerLocal: boolean,
+  ) {
+    this.#isBeside = isManagerLocal;
+    this.#manager = manager;
+    this.#registrant = this.#advertised = registrant;
+    this.#options = options;
+  }
+
+  get state(): RegistrationState {
+    return this.#state;
+  }
+
+  /** Whether the process's group of programs had installed a view before the first registration. */
+  get hasExisted(): boolean {
+    return this.#hasExisted ?? false;
+  }
+
+  /** Sends the view now and with every renewal; null means that the process has left its view. */
+  report(view: ReportedView | null): void {
+    this.#isInView = view !== null;
+    if (view === null) return;
+    this.#view = view;
+    this.#wake.abort();
+  }
+
+  /** Registers again after being replaced. */
+  reclaim(): void {
+    this.#isReclaiming = true;
+    this.#wake.abort();
+  }
+
+  /**
+   * Deregisters and stops renewing. Never throws: if the manager can't be reached in time, the
+   * lease expires.
+   */
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
+  }
+
+  async #close(): Promise<void> {
+    const { closeMs = 1000 } = this.#options;
+    const timer = setTimeout(() => this.#abort.abort(new Error("closed here")), closeMs);
+    this.#isClosing = true;
+    this.#wake.abort();
+    // A pending request may still be granted a lease, which must then be released.
+    await this.#renewing;
+    const { name, id } = this.#registrant;
+    // A member of a group of programs is still listed after it was replaced.
+    if (this.#lease !== undefined && (this.#state.type !== "replaced" || id !== undefined)) {
+      try {
+        await this.#ask({ type: "deregister", name, lease: this.#lease.id });
+      } catch {
+        // The lease expires by itself.
+      }
+    }
+    clearTimeout(timer);
+  }
+
+  async #renewLoop(): Promise<void> {
+    while (!this.#isClosing) {
+      const pauseMs = this.#failures === 0 ? this.#lease!.leaseMs / 3 : backoffMs(this.#failures);
+      await pause(pauseMs, this.#wake.signal);
+      this.#wake = new AbortController();
+      if (!this.#isClosing) await this.#refresh();
+    }
+  }
+
+  async #refresh(): Promise<void> {
+    try {
+      if (this.#state.type === "replaced") await this.#refreshReplaced(this.#lease!.id);
+      else await this.#renew(this.#lease!.id);
+      this.#failures = 0;
+    } catch (error) {
+      this.#failures++;
+      if (this.#state.type === "replaced") return; // A replaced process must not register again when the manager is back.
+      this.#setState({ type: "unreachable", reason: (error as Error).message });
+    }
+  }
+
+  async #refreshReplaced(lease: string): Promise<void> {
+    if (this.#isReclaiming) {
+      this.#isReclaiming = false;
+      return await this.#register();
+    }
+    // The lease is invalid, but the report keeps this process and its group listed.
+    if (this.#view !== null) await this.#ask({ type: "renew", name: this.#registrant.name, lease });
+  }
+
+  async #renew(lease: string): Promise<void> {
+    // This machine may have moved to another network.
+    const hasMoved = this.#advertised !== this.#registrant && !isOwnHost(this.#advertised.udp.host);
+    if (hasMoved) return await this.#register();
+    const reply = await this.#ask({ type: "renew", name: this.#registrant.name, lease });
+    if (reply.type === "unknown") return await this.#register();
+    if (reply.type === "replaced") return this.#setState(reply);
+    if (reply.type !== "renewed") throw unexpected(this.#manager, reply);
+    this.#lease = { id: lease, leaseMs: reply.leaseMs };
+    this.#setState({ type: "registered" });
+    this.#warnIfHidden(reply);
+  }
+
+  async #register(): Promise<void> {
+    if (this.#isBeside) {
+      this.#advertised = await withReachableAddresses(this.#registrant, this.#manager);
+    }
+    const reply = await this.#ask({ type: "register", ...this.#advertised });
+    if (reply.type !== "registered") throw unexpected(this.#manager, reply);
+    this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
+    this.#hasExisted ??= reply.hasExisted ?? false;
+    this.#isReclaiming = false;
+    this.#state = { type: "registered" };
+    this.#options.onState?.(this.#state);
+    this.#warnIfHidden(reply);
+  }
+
+  #warnIfHidden(reply: ManagerReply & { type: "registered" | "renewed" }): void {
+    // If the manager is on another machine, the user has been warned already.
+    if (this.#hasWarnedHidden || isLoopback(this.#advertised.udp.host) && !this.#isBeside) return;
+    const advice = unreachableAdvice(this.#advertised.udp, this.#manager, reply);
+    if (advice === null) return;
+    this.#hasWarnedHidden = true;
+    this.#options.onHidden?.(advice);
+  }
+
+  #setState(state: RegistrationState): void {
+    if (state.type === this.#state.type) return;
+    this.#state = state;
+    this.#options.onState?.(state);
+  }
+
+  /** Sends a request, with this process's ID and view attached. */
+  async #ask(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
+    const { timeoutMs = 5000, authenticator } = this.#options;
+    const { id } = this.#registrant;
+    const view = this.#view;
+    const report: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
+    const options = { timeoutMs, authenticator, signal: this.#abort.signal };
+    const reply = await askManager(this.#manager, { ...request, ...report }, options);
+    if (!this.#isInView && this.#view === view) this.#view = null;
+    return reply;
+  }
+}
+
+function decodeReply(answer: unknown, manager: Address): ManagerReply {
+  try {
+    return decodeManagerReply(answer);
+  } catch (error) {
+    throw new Error(
+      `${formatAddress(manager)} doesn't answer like a manager (${(error as Error).message})`,
+      { cause: error },
+    );
+  }
+}
+
+function unexpected(manager: Address, reply: ManagerReply): Error {
+  return new Error(`${formatAddress(manager)} answered ${reply.type} to a different request`);
+}

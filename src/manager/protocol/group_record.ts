@@ -1,0 +1,260 @@
+/**
+ * The manager's record of the program groups with one name: the processes that may still be alive.
+ *
+ * A process bootstraps a group only if the manager lists no other process that may be in one. So
+ * silence alone never removes a process from this record. It is removed only if:
+ *
+ * - it deregisters, or an operator or a process with proof declares it dead;
+ * - a new process has bound its IP address and port;
+ * - it has no lease, and a running group reports a view without it.
+ *
+ * Members of a reported view are recorded even if they never registered with this manager. Two
+ * groups with one name have different group numbers and separate latest views, so neither's report
+ * removes the other's members.
+ */
+
+import { type Address, isLoopback } from "../../base/address.ts";
+
+/** A process that may be in a group. */
+export interface RecordedProcess {
+  /** `GROUP/NAME`. */
+  readonly name: string;
+  readonly udp: Address;
+  /**
+   * The member ID, which distinguishes processes with the same name and address. Older releases
+   * don't register one.
+   */
+  readonly id?: number | undefined;
+  /**
+   * Whether `udp` is forwarded by NAT or a proxy, rather than bound by the process. Older releases
+   * omit it.
+   */
+  readonly isAddressForwarded?: boolean | undefined;
+  /** Whether another process has registered its name since. */
+  readonly isSuperseded?: boolean | undefined;
+}
+
+/** A view as a member reports it. The members' names are `GROUP/NAME`. */
+export interface ReportedView {
+  readonly group: number;
+  readonly number: number;
+  readonly members: readonly Pick<RecordedProcess, "name" | "udp" | "id">[];
+}
+
+/** The part of a record that survives a restart of the manager. */
+export interface StoredGroup {
+  readonly name: string;
+  /** Includes all the fields that each process registered. */
+  readonly processes: readonly RecordedProcess[];
+  readonly views: readonly ReportedView[];
+  readonly departed: readonly RecordedProcess[];
+}
+
+/** The latest view is kept for at most this many group numbers per name. */
+export const MAX_VIEWS = 4;
+
+/**
+ * The maximum number of lost processes, and of departed ones, kept besides the members of those
+ * views. The oldest are dropped first; the rest still prevent a bootstrap.
+ */
+export const MAX_OUTSIDE_VIEWS = 64;
+
+interface Entry {
+  process: RecordedProcess;
+  hasLease: boolean;
+  /**
+   * Whether its group has excluded the process since its last renewal. Only true while `hasLease`.
+   */
+  isExcluded: boolean;
+}
+
+/** The processes and views of one group name. */
+export class GroupRecord {
+  readonly #name: string;
+  /** Oldest first. At most one entry per name has a lease. */
+  #entries: Entry[];
+  /** The latest view of each group number, oldest first. */
+  #views: ReportedView[];
+  /** Processes known to have exited, so that a late report doesn't bring them back. */
+  #departed: RecordedProcess[];
+
+  /** All stored processes start as lost. */
+  constructor({ name, processes, views, departed }: StoredGroup) {
+    this.#name = name;
+    this.#entries = processes.map((process) => ({ process, hasLease: false, isExcluded: false }));
+    this.#views = [...views];
+    this.#departed = [...departed];
+  }
+
+  /** The processes that hold no lease, but may be alive. */
+  get lost(): readonly RecordedProcess[] {
+    return this.#entries.filter(({ hasLease }) => !hasLease).map(({ process }) => process);
+  }
+
+  /** Whether a group of this name has ever reported a view. */
+  get hasExisted(): boolean {
+    return this.#views.length > 0;
+  }
+
+  /** Whether no process may be alive. */
+  get isEmpty(): boolean {
+    return this.#entries.length === 0;
+  }
+
+  get stored(): StoredGroup {
+    return {
+      name: this.#name,
+      processes: this.#entries.filter((entry) => !entry.isExcluded).map(({ process }) => process),
+      views: [...this.#views],
+      departed: [...this.#departed],
+    };
+  }
+
+  /**
+   * Records that the process has acquired a lease. Call `expireLease` first for the processes that
+   * it replaces.
+   */
+  register(process: RecordedProcess): void {
+    this.#entries = this.#entries.filter((entry) => !isReplacedBy(entry.process, process));
+    this.#departed = this.#departed.filter((other) => !isSameProcess(other, process));
+    for (const entry of this.#entries) {
+      if (entry.process.name !== process.name) continue;
+      entry.process = { ...entry.process, isSuperseded: true };
+    }
+    this.#entries.push({ process, hasLease: true, isExcluded: false });
+    this.#trim();
+  }
+
+  /** The process of this name has renewed its lease, so it may join a group again. */
+  renew(name: string): void {
+    const entry = this.#leaseHolder(name);
+    if (entry !== undefined) entry.isExcluded = false;
+  }
+
+  /** The lease of this name has expired, or another process has taken it. */
+  expireLease(name: string): void {
+    const entry = this.#leaseHolder(name);
+    if (entry === undefined) return;
+    entry.hasLease = false;
+    if (entry.isExcluded) this.#entries = this.#entries.filter((other) => other !== entry);
+  }
+
+  /** The process has exited. */
+  remove(process: RecordedProcess): void {
+    const matches = (other: RecordedProcess) => isSameProcess(other, process);
+    const matchesId = (other: RecordedProcess) => other.id === process.id && matches(other);
+    this.#entries = this.#entries.filter((entry) => !matchesId(entry.process));
+    // Views contain the member IDs that older releases don't register. An ID distinguishes the
+    // process from a restart at the same address.
+    const inViews = this.#views.flatMap(({ members }) => members).find(matches);
+    const { name, udp, id } = inViews ?? process;
+    this.#departed = this.#departed.filter((other) => other.id !== id || !matches(other));
+    this.#departed.push(id === undefined ? { name, udp } : { name, udp, id });
+    this.#trim();
+  }
+
+  /**
+   * Records the view that a member reports. Members repeat their reports, which may arrive late.
+   */
+  report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView): void {
+    const latest = this.#views.find(({ group }) => group === view.group);
+    if (latest !== undefined && view.number < latest.number) return;
+    // A process is in one group at a time, and its former group may have no member left to report
+    // that it has gone.
+    const isOther = ({ name, id }: RecordedProcess) => name !== reporter.name || id !== reporter.id;
+    this.#views = this.#views.map((other) =>
+      other.group === view.group ? other : { ...other, members: other.members.filter(isOther) }
+    );
+    if (latest === undefined || view.number > latest.number) this.#install(view, latest);
+    this.#entries = this.#entries.filter((entry) =>
+      entry.hasLease || this.#isInView(entry.process)
+    );
+    this.#addUnregistered();
+    this.#trim();
+  }
+
+  #install(view: ReportedView, previous: ReportedView | undefined): void {
+    this.#views = this.#views.filter((other) => other !== previous);
+    if (this.#views.length >= MAX_VIEWS) {
+      const ended = this.#views.findIndex(({ members }) =>
+        members.every((member) => includes(this.#departed, member))
+      );
+      this.#views.splice(Math.max(0, ended), 1);
+    }
+    this.#views.push(view);
+    for (const entry of this.#entries) {
+      if (this.#isInView(entry.process)) entry.isExcluded = false;
+      else if (includes(previous?.members ?? [], entry.process)) entry.isExcluded = true;
+    }
+  }
+
+  /** Records the view members that haven't registered with this manager. */
+  #addUnregistered(): void {
+    for (const member of this.#views.flatMap(({ members }) => members)) {
+      const isKnown = this.#entries.some(({ process }) => isSameProcess(process, member));
+      if (isKnown || includes(this.#departed, member)) continue;
+      const isSuperseded = this.#leaseHolder(member.name) !== undefined;
+      const process = isSuperseded ? { ...member, isSuperseded } : member;
+      this.#entries.push({ process, hasLease: false, isExcluded: false });
+    }
+  }
+
+  #trim(): void {
+    const isOutside = (process: RecordedProcess) => !this.#isInView(process);
+    const lost = this.lost.filter(isOutside).slice(0, -MAX_OUTSIDE_VIEWS);
+    this.#entries = this.#entries.filter(({ process }) => !lost.includes(process));
+    const departed = this.#departed.filter(isOutside).slice(0, -MAX_OUTSIDE_VIEWS);
+    this.#departed = this.#departed.filter((process) => !departed.includes(process));
+  }
+
+  #leaseHolder(name: string): Entry | undefined {
+    return this.#entries.find(({ process, hasLease }) => hasLease && process.name === name);
+  }
+
+  #isInView(process: RecordedProcess): boolean {
+    return this.#views.some(({ members }) => includes(members, process));
+  }
+}
+
+/** Returns the `GROUP` of `GROUP/NAME`, or null for the name of a peer or a chat member. */
+export function parseGroupName(name: string): string | null {
+  const end = name.indexOf("/");
+  return end <= 0 ? null : name.slice(0, end);
+}
+
+/** Compares IDs, or addresses if either has no ID. */
+export function isSameProcess(a: RecordedProcess, b: RecordedProcess): boolean {
+  if (a.name !== b.name) return false;
+  return a.id === undefined || b.id === undefined ? isSameAddress(a.udp, b.udp) : a.id === b.id;
+}
+
+/** Host names are compared without regard to case. */
+export function isSameAddress(a: Address, b: Address): boolean {
+  return a.port === b.port && a.host.toLowerCase() === b.host.toLowerCase();
+}
+
+/**
+ * Whether `later` proves that `earlier` has exited: two processes can't bind one address. A host
+ * name proves nothing, because it may resolve to another machine by now.
+ */
+export function hasTakenAddress(later: RecordedProcess, earlier: RecordedProcess): boolean {
+  if (!isSameAddress(later.udp, earlier.udp) || isReplacedBy(earlier, later)) return false;
+  const { host } = later.udp;
+  const isLiteral = /^[\d.]+$|:/.test(host);
+  const isForwarded = later.isAddressForwarded ?? !isLoopback(host);
+  return isLiteral && !isForwarded && earlier.isAddressForwarded !== true;
+}
+
+/**
+ * Whether a registration updates this entry because the same process registers again. Older
+ * releases have no ID, and replace an ID-less entry with their name, as they do in their groups.
+ */
+function isReplacedBy(entry: RecordedProcess, registrant: RecordedProcess): boolean {
+  if (entry.name !== registrant.name) return false;
+  return entry.id === registrant.id ||
+    (registrant.id === undefined && isSameAddress(entry.udp, registrant.udp));
+}
+
+function includes(processes: readonly RecordedProcess[], process: RecordedProcess): boolean {
+  return processes.some((other) => isSameProcess(other, process));
+}

@@ -1,0 +1,343 @@
+/**
+ * The manager's registry: the processes that hold a lease.
+ *
+ * A plain list of registrations has three problems, each solved by a rule:
+ *
+ * - Dead processes stay in it. So a registration is a lease, which expires unless it is renewed.
+ * - A killed process is restarted before its lease has expired, under its old name or on its old
+ *   port. So the latest registration wins: it replaces any member with the same name, UDP address
+ *   or control address, which only one live process can own.
+ * - Two live processes share a name or a public address. If each registered again after being
+ *   replaced, they would evict each other forever. So an entry remembers the leases that it
+ *   replaced, and their owners get the reply `replaced` instead of being asked to register again.
+ *
+ * A member of a program group, named `GROUP/NAME`, may be alive without a lease, and no second
+ * group may start then. A {@linkcode GroupRecord} for each group name lists such processes as lost.
+ *
+ * Lease tokens, which should be hard to guess, and the time are passed in. The time must be
+ * monotonic.
+ */
+
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import {
+  GroupRecord,
+  hasTakenAddress,
+  isSameAddress,
+  isSameProcess,
+  parseGroupName,
+  type RecordedProcess,
+  type ReportedView,
+  type StoredGroup,
+} from "./group_record.ts";
+
+/**
+ * The fields that the registry needs. The name and both addresses are unique among the members. A
+ * program group member without an `id` counts as one of an older release.
+ */
+export interface Registrant extends Omit<RecordedProcess, "isSuperseded"> {
+  readonly control: Address;
+}
+
+/** The processes to forget, and on what authority. */
+export type ForgetRequest =
+  /** An operator declares the lost and silent processes of this name dead. */
+  | { readonly by: "operator"; readonly name: string }
+  /** The same, but only for superseded processes. */
+  | { readonly by: "replacement"; readonly name: string }
+  /** The requester has proof that this process has exited, even if it renewed a moment ago. */
+  | { readonly by: "proof" } & Pick<RecordedProcess, "name" | "udp" | "id">;
+
+/** `heard`: nothing was forgotten, and a process of this name is renewing its lease. */
+export type ForgetOutcome = "forgotten" | "heard" | "unknown";
+
+export interface Registration<R extends Registrant> {
+  readonly registrant: R;
+  readonly registeredAt: Millis;
+  readonly heardAt: Millis;
+}
+
+/**
+ * The state of a lease: its owner still holds it, the member `by` has replaced the owner, or it is
+ * unknown because it expired or the manager restarted.
+ */
+export type LeaseState<R extends Registrant> =
+  | { readonly type: "valid"; readonly registrant: R }
+  | { readonly type: "replaced"; readonly by: string }
+  | { readonly type: "unknown" };
+
+interface Entry<R extends Registrant> extends Omit<Registration<R>, "heardAt"> {
+  readonly lease: string;
+  expiresAt: Millis;
+  /** The leases that this entry replaced, oldest first; at most {@linkcode MAX_REPLACED}. */
+  readonly replaced: readonly string[];
+}
+
+/** The owner of an older replaced lease may register again. */
+const MAX_REPLACED = 64;
+
+/**
+ * How long a renewal may take. Members renew after a third of the lease, and count as silent if
+ * they are later than that by this much.
+ */
+const RENEWAL_MS: Millis = 1000;
+
+export interface RegistryOptions {
+  /** A member that hasn't renewed for this long is removed. Short leases reveal a crash early;
+   * long ones forgive a pause, and cost fewer messages. */
+  readonly leaseMs: Millis;
+  /**
+   * Further processes are rejected until one leaves; see `MAX_MEMBERS` in `manager_messages.ts`.
+   */
+  readonly maxMembers: number;
+  /** The state of an earlier registry; see {@linkcode Registry.stored}. */
+  readonly stored?: readonly StoredGroup[] | undefined;
+}
+
+/**
+ * The registered processes.
+ *
+ * - Commands: {@linkcode register}, {@linkcode renew}, {@linkcode report}, {@linkcode deregister},
+ *   {@linkcode forget}, {@linkcode expire}.
+ * - Queries: {@linkcode members}, {@linkcode lost}, {@linkcode lostIn}, {@linkcode hasExisted},
+ *   {@linkcode stored}, {@linkcode deadline}.
+ *
+ * Each method first removes the members whose lease has expired. Only `expire` returns them, so
+ * call it before the others to find out.
+ */
+export class Registry<R extends Registrant> {
+  readonly #leaseMs: Millis;
+  readonly #maxMembers: number;
+  /** By name, in order of registration. No two entries share a name, a UDP address or a control
+   * address. */
+  readonly #entries = new Map<string, Entry<R>>();
+  /** Peers and chat members whose lease has expired, by name, oldest first. */
+  readonly #lost = new Map<string, R>();
+  /** By group name, oldest first; at most `maxMembers`. */
+  readonly #groups = new Map<string, GroupRecord>();
+
+  constructor({ leaseMs, maxMembers, stored = [] }: RegistryOptions) {
+    this.#leaseMs = leaseMs;
+    this.#maxMembers = maxMembers;
+    for (const group of stored) this.#groups.set(group.name, new GroupRecord(group));
+  }
+
+  /** When the next lease expires unless renewed; Infinity if there is none. */
+  get deadline(): Millis {
+    let earliest = Infinity;
+    for (const { expiresAt } of this.#entries.values()) earliest = Math.min(earliest, expiresAt);
+    return earliest;
+  }
+
+  /**
+   * Grants a lease until `now + leaseMs`, and returns the processes that the new one replaces.
+   * Returns `"full"`, and changes nothing, if there are too many members or too many groups that
+   * may be alive.
+   */
+  register(registrant: R, lease: string, now: Millis): readonly R[] | "full" {
+    this.expire(now);
+    const conflicting = [...this.#entries.values()].filter((entry) =>
+      conflict(entry.registrant, registrant)
+    );
+    if (this.#entries.size - conflicting.length >= this.#maxMembers) return "full";
+    const record = this.#findOrCreateRecord(registrant.name);
+    if (record === "full") return "full";
+
+    for (const { registrant: { name } } of conflicting) {
+      this.#entries.delete(name);
+      this.#findRecord(name)?.expireLease(name);
+    }
+    for (const lost of this.#lost.values()) {
+      if (conflict(lost, registrant)) this.#lost.delete(lost.name);
+    }
+    for (const group of this.#groups.values()) {
+      for (const lost of group.lost) if (hasTakenAddress(registrant, lost)) group.remove(lost);
+    }
+    record?.register(registrant);
+    const replaced = conflicting.flatMap((other) => [...other.replaced, other.lease]);
+    this.#entries.set(registrant.name, {
+      registrant,
+      registeredAt: now,
+      lease,
+      expiresAt: now + this.#leaseMs,
+      replaced: replaced.slice(-MAX_REPLACED),
+    });
+    return conflicting.map((other) => other.registrant);
+  }
+
+  /** Extends the lease to `now + leaseMs` if it is valid. */
+  renew(name: string, lease: string, now: Millis): LeaseState<R> {
+    this.expire(now);
+    const entry = this.#entries.get(name);
+    if (entry?.lease !== lease) return this.#invalidLeaseState(lease);
+    entry.expiresAt = now + this.#leaseMs;
+    this.#findRecord(name)?.renew(name);
+    return { type: "valid", registrant: entry.registrant };
+  }
+
+  /**
+   * Records the view of a program group member. The reporter needs no lease, since it may have been
+   * replaced. Members report when their view changes, and with every renewal.
+   */
+  report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView, now: Millis): void {
+    this.expire(now);
+    const record = this.#findOrCreateRecord(reporter.name);
+    // The reporter's registration fails for the same reason, and gets the error.
+    if (record === "full") return;
+    const group = parseGroupName(reporter.name);
+    const members = view.members.filter(({ name }) => parseGroupName(name) === group);
+    record?.report(reporter, { ...view, members });
+  }
+
+  /** Removes the member if the lease is valid. With its `id`, it is also removed if it is lost. */
+  deregister(name: string, lease: string, now: Millis, id?: number): LeaseState<R> {
+    this.expire(now);
+    const entry = this.#entries.get(name);
+    const record = this.#findRecord(name);
+    if (entry?.lease === lease) {
+      this.#entries.delete(name);
+      record?.remove(entry.registrant);
+      return { type: "valid", registrant: entry.registrant };
+    }
+    const lost = record?.lost.find((other) => other.name === name && other.id === id);
+    if (lost?.id !== undefined) record?.remove(lost);
+    return this.#invalidLeaseState(lease);
+  }
+
+  /**
+   * Removes program group members that are declared dead. A process that is alive after all is
+   * listed again when it registers.
+   */
+  forget(request: ForgetRequest, now: Millis): ForgetOutcome {
+    this.expire(now);
+    const record = this.#findRecord(request.name);
+    if (record === undefined) return "unknown";
+    const dead = record.lost.filter((process) => matchesRequest(process, request));
+    const entry = this.#entries.get(request.name);
+    if (entry !== undefined && this.#mayForget(entry, request, now)) {
+      this.#entries.delete(request.name);
+      dead.push(entry.registrant);
+    }
+    for (const process of dead) record.remove(process);
+    if (dead.length > 0) return "forgotten";
+    return entry !== undefined && request.by === "operator" ? "heard" : "unknown";
+  }
+
+  /** The members, in order of registration. */
+  members(now: Millis): readonly Registration<R>[] {
+    this.expire(now);
+    return [...this.#entries.values()].map(({ registrant, registeredAt, expiresAt }) => ({
+      registrant,
+      registeredAt,
+      heardAt: expiresAt - this.#leaseMs,
+    }));
+  }
+
+  /**
+   * The processes whose lease has expired and that haven't been replaced. They may still be alive.
+   */
+  get lost(): readonly RecordedProcess[] {
+    const inGroups = [...this.#groups.values()].flatMap(({ lost }) => lost);
+    return [...inGroups.filter(({ isSuperseded }) => !isSuperseded), ...this.#lost.values()];
+  }
+
+  /**
+   * Returns the processes of a program group that hold no lease but may be alive, including
+   * superseded ones. Those that once registered have all the fields of their registration.
+   */
+  lostIn(group: string, now: Millis): readonly RecordedProcess[] {
+    this.expire(now);
+    return this.#groups.get(group)?.lost ?? [];
+  }
+
+  /** The total number of processes that `lostIn` lists for all groups. */
+  get lostInGroups(): number {
+    return [...this.#groups.values()].reduce((count, { lost }) => count + lost.length, 0);
+  }
+
+  /** Whether a program group with this name has ever reported a view. */
+  hasExisted(group: string): boolean {
+    return this.#groups.get(group)?.hasExisted ?? false;
+  }
+
+  /**
+   * The program groups' state to persist across restarts, as plain data. The passing of time
+   * doesn't change it, and `renew` and `report` change only the entry of the member's group.
+   */
+  get stored(): readonly StoredGroup[] {
+    return [...this.#groups.keys()].flatMap((group) => this.storedOf(group) ?? []);
+  }
+
+  /** Returns one group's entry of {@linkcode stored}, or null. */
+  storedOf(group: string): StoredGroup | null {
+    const record = this.#groups.get(group);
+    return record === undefined || (record.isEmpty && !record.hasExisted) ? null : record.stored;
+  }
+
+  /** Removes members whose lease has expired, and returns them. */
+  expire(now: Millis): readonly R[] {
+    const expired: R[] = [];
+    for (const [name, { registrant, expiresAt }] of this.#entries) {
+      if (expiresAt > now) continue;
+      this.#entries.delete(name);
+      this.#markLost(registrant);
+      expired.push(registrant);
+    }
+    return expired;
+  }
+
+  #markLost(registrant: R): void {
+    const { name } = registrant;
+    const record = this.#findRecord(name);
+    if (record !== undefined) return record.expireLease(name);
+    this.#lost.delete(name);
+    this.#lost.set(name, registrant);
+    if (this.#lost.size > this.#maxMembers) this.#lost.delete([...this.#lost.keys()][0]!);
+  }
+
+  /** Whether the request applies to a process that still holds its lease. */
+  #mayForget({ registrant, expiresAt }: Entry<R>, request: ForgetRequest, now: Millis): boolean {
+    if (request.by === "proof") return matchesRequest(registrant, request);
+    const silentMs = now - (expiresAt - this.#leaseMs);
+    return request.by === "operator" && silentMs > this.#leaseMs / 3 + RENEWAL_MS;
+  }
+
+  /** Returns the record of this process's program group, if there is one. */
+  #findRecord(name: string): GroupRecord | undefined {
+    const group = parseGroupName(name);
+    return group === null ? undefined : this.#groups.get(group);
+  }
+
+  /**
+   * Like `#findRecord`, but creates a missing record. Only the record of an empty group may be
+   * evicted for it.
+   */
+  #findOrCreateRecord(name: string): GroupRecord | undefined | "full" {
+    const group = parseGroupName(name);
+    if (group === null || this.#groups.has(group)) return this.#findRecord(name);
+    if (this.#groups.size >= this.#maxMembers) {
+      const ended = [...this.#groups].find(([, record]) => record.isEmpty);
+      if (ended === undefined) return "full";
+      this.#groups.delete(ended[0]);
+    }
+    const record = new GroupRecord({ name: group, processes: [], views: [], departed: [] });
+    this.#groups.set(group, record);
+    return record;
+  }
+
+  #invalidLeaseState(lease: string): Exclude<LeaseState<R>, { type: "valid" }> {
+    for (const { registrant, replaced } of this.#entries.values()) {
+      if (replaced.includes(lease)) return { type: "replaced", by: registrant.name };
+    }
+    return { type: "unknown" };
+  }
+}
+
+function conflict(a: Registrant, b: Registrant): boolean {
+  return a.name === b.name || isSameAddress(a.udp, b.udp) || isSameAddress(a.control, b.control);
+}
+
+function matchesRequest(process: RecordedProcess, request: ForgetRequest): boolean {
+  if (request.by === "proof") return process.id === request.id && isSameProcess(process, request);
+  return process.name === request.name && (request.by === "operator" || !!process.isSuperseded);
+}

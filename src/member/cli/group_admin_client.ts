@@ -1,0 +1,105 @@
+/**
+ * The client with which `member status` and `member remove` query a group's members and manager.
+ */
+
+import { inputError } from "../../cli/exit_codes.ts";
+import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { forgetMember, readList } from "../../manager/host/manager_client.ts";
+import {
+  askMember,
+  type MemberRequest,
+  type MemberResult,
+} from "../../multicast/host/member_client.ts";
+import { GroupSurvey, type SurveyOptions, type Target } from "../host/group_survey.ts";
+import type { GroupOptions } from "./operator_options.ts";
+
+type Options = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
+
+/** The manager's result; `unknown` if there is no manager. */
+export type ForgetResult = Awaited<ReturnType<typeof forgetMember>>;
+
+/** A client for the group named on the command line. */
+export class GroupAdminClient {
+  readonly #options: Options;
+  readonly #authenticator: Authenticator;
+  /** The processes in the members file or the manager's list. */
+  readonly #targets: readonly Target[];
+
+  /** Reads the file or the manager's list.
+   *
+   * @throws {Error} if that fails. */
+  static async open(options: Options, terminal: Terminal): Promise<GroupAdminClient> {
+    const authenticator = await createAuthenticator(options, terminal);
+    const targets = "members" in options
+      ? await readFile(options.members, terminal)
+      : await readManager(options.manager, options.group, authenticator);
+    return new GroupAdminClient(options, authenticator, targets);
+  }
+
+  private constructor(options: Options, authenticator: Authenticator, targets: readonly Target[]) {
+    this.#options = options;
+    this.#authenticator = authenticator;
+    this.#targets = targets;
+  }
+
+  /** Asks all processes, and the members of their views, for their status. */
+  survey(): Promise<GroupSurvey> {
+    return GroupSurvey.take(this.#targets, this.#surveyOptions);
+  }
+
+  /** Queries only the processes that responded before, to avoid waiting for timeouts. */
+  surveyAgain(before: GroupSurvey): Promise<GroupSurvey> {
+    return before.repeat(this.#surveyOptions);
+  }
+
+  /** Sends one request to a process. */
+  ask(address: Address, request: MemberRequest): Promise<MemberResult> {
+    return askMember(address, request, {
+      authenticator: this.#authenticator,
+      timeoutMs: this.#options.timeoutMs,
+    });
+  }
+
+  /** Makes the manager forget the lost processes of this name.
+   *
+   * @throws {Error} if the manager doesn't answer. */
+  async forget(name: string): Promise<ForgetResult> {
+    const options = this.#options;
+    if ("members" in options) return "unknown";
+    const { manager, group } = options;
+    return await forgetMember(manager, group, name, { authenticator: this.#authenticator });
+  }
+
+  get #surveyOptions(): SurveyOptions {
+    return {
+      title: this.#options.group,
+      isFromFile: "members" in this.#options,
+      ask: (address) => this.ask(address, { type: "status" }),
+    };
+  }
+}
+
+async function readFile(path: string, terminal: Terminal): Promise<readonly Target[]> {
+  try {
+    return await loadMembers(path, MEMBERS_MAX, (text) => terminal.warn(text));
+  } catch (error) {
+    throw inputError(error, "--members");
+  }
+}
+
+async function readManager(
+  manager: Address,
+  groupName: string,
+  authenticator: Authenticator,
+): Promise<Target[]> {
+  const { members, lost } = await readList(manager, { authenticator, group: groupName });
+  const prefix = `${groupName}/`;
+  return [...members, ...lost]
+    .filter(({ name }) => name.startsWith(prefix))
+    .map(({ name, udp }) => ({ name: name.slice(prefix.length), address: udp }));
+}

@@ -1,0 +1,339 @@
+/**
+ * Checks a run without logs by its digests. A property that counts and fingerprints don't decide is
+ * inconclusive, and a measure that can't be counted is null.
+ *
+ * Each verdict is either one that the journal checkers could have given for the same run, or
+ * `inconclusive`. (This ignores the chance that two different sets or sequences share a 64-bit
+ * fingerprint.)
+ *
+ * ```ts
+ * import { DeliveryDigest } from "../../history/delivery_digest.ts";
+ * import { checkDigests } from "./check_digests.ts";
+ *
+ * const digest = new DeliveryDigest(0, 1);
+ * digest.multicast(1);
+ * digest.deliver(0, 1, NaN, 1732100000184);
+ * const digests = new Map([[0, digest.summary()]]);
+ * const { verdicts } = checkDigests({ processes: 1, digests, incomplete: new Set() });
+ * console.assert(verdicts.integrity.outcome === "holds");
+ * ```
+ */
+
+import { sumBy } from "../../base/sum.ts";
+import type { DigestDelivery, DigestSummary } from "../../history/delivery_digest.ts";
+import type { ProcessId } from "../../base/process.ts";
+import {
+  areDuplicatesKnown,
+  deliveries,
+  type DigestLog,
+  digestLogs,
+  type DigestRun,
+  highestDelivered,
+  maxDistinct,
+  minDistinct,
+  missingProcess,
+  range,
+} from "./digest_run.ts";
+import type { CheckResult } from "./check_run.ts";
+import { checkDigestAgreement } from "./digest_agreement.ts";
+import {
+  exceptUnseen,
+  holds,
+  holdsUnless,
+  inconclusive,
+  type Property,
+  tooFewLogs,
+  type Verdict,
+  violated,
+  violatedBy,
+} from "./verdict.ts";
+import type { Sighting } from "../history/message_index.ts";
+
+const NO_LOGS = "no logs were kept";
+
+/** The `Measures` that digests provide; null where they can't. */
+export interface DigestMeasures {
+  readonly compared: number;
+  readonly messages: number | null;
+  readonly rounds: number;
+  readonly roundsOutOfOrder: number | null;
+  readonly lost: number | null;
+  readonly pending: number | null;
+  readonly duplicated: number | null;
+}
+
+export interface DigestCheckResult
+  extends Omit<CheckResult, "measures" | "latencyMs" | "latencyMessages" | "ownLatencyMs"> {
+  readonly measures: DigestMeasures;
+  /** Digests don't keep the times of single messages. */
+  readonly latencyMs: null;
+  readonly latencyMessages: 0;
+  readonly ownLatencyMs: null;
+}
+
+/** Takes O(N³) time for N processes. */
+export function checkDigests(run: DigestRun): DigestCheckResult {
+  const logs = digestLogs(run);
+  const missing = missingProcess(run);
+  const verdicts = {
+    integrity: checkIntegrity(run, logs),
+    validity: checkValidity(run, logs),
+    agreement: checkDigestAgreement(run, logs),
+    fifo: checkFifo("fifo", run, logs),
+    causal: checkCausal(run, logs),
+    total: checkTotal(run, logs),
+    prefix: inconclusive("prefix", NO_LOGS),
+    clock: inconclusive("clock", NO_LOGS),
+    views: inconclusive("views", NO_LOGS),
+  };
+  return {
+    verdicts: exceptUnseen(
+      verdicts,
+      missing === undefined ? null : `process ${missing} left no digest`,
+    ),
+    measures: measureDigests(run, logs),
+    latencyMs: null,
+    latencyMessages: 0,
+    ownLatencyMs: null,
+    deliveredPerSecond: slowestRate(logs),
+    views: null,
+  };
+}
+
+// --- integrity
+
+function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+  if (logs.length === 0) return inconclusive("integrity", "there is no digest");
+  let doubt: string | null = null;
+  for (const log of logs) {
+    const { process, digest: { firstRepeat, firstEarly } } = log;
+    if (firstRepeat !== null) {
+      const sentence = `process ${process} delivered ${formatMessage(firstRepeat)} twice`;
+      return violated("integrity", sentence, [toSighting(process, firstRepeat)]);
+    }
+    // A message not known to have been multicast at all is handled below.
+    if (firstEarly !== null && firstEarly.seq <= log.digest.multicast) {
+      const sentence = `process ${process} delivered its own ${
+        formatMessage(firstEarly)
+      } before it multicast it`;
+      return violated("integrity", sentence, [toSighting(process, firstEarly)]);
+    }
+    const unknown = findUnknown(run, log);
+    if (unknown?.outcome === "violated") return unknown;
+    doubt ??= unknown?.reason ?? (areDuplicatesKnown(log.digest) ? null : describeUnplaced(log));
+  }
+  return holdsUnless("integrity", doubt);
+}
+
+/** Finds a delivery that its sender is not known to have multicast. */
+function findUnknown({ digests, incomplete }: DigestRun, { process, digest }: DigestLog) {
+  let doubt: Verdict | null = null;
+  for (const [sender, { highest }] of digest.senders.entries()) {
+    const multicast = digests.get(sender)?.multicast ?? 0;
+    if (highest <= multicast) continue;
+    const message = `${sender}:${highest}`;
+    if (incomplete.has(sender) || !digests.has(sender)) {
+      doubt ??= inconclusive(
+        "integrity",
+        `process ${process} delivered ${message}, and process ${sender} left no complete digest ` +
+          "to say whether it multicast it",
+      );
+      continue;
+    }
+    return violated(
+      "integrity",
+      `process ${process} delivered ${message}, which process ${sender} never multicast`,
+      [], // Its position is not kept.
+    );
+  }
+  return doubt;
+}
+
+function describeUnplaced({ process, digest }: DigestLog): string {
+  const count = sumBy(digest.senders, ({ unplaced }) => unplaced);
+  return `process ${process} delivered ${count} messages so late that they may be duplicates`;
+}
+
+// --- validity
+
+function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+  if (logs.length === 0) return inconclusive("validity", "there is no digest");
+  let doubt: string | null = null;
+  for (const log of logs) {
+    const { process, complete, digest: { multicast } } = log;
+    const own = log.digest.senders[process]!;
+    // Messages that the process didn't multicast don't count.
+    const fewest = own.highest > multicast ? 0 : minDistinct(own);
+    if (fewest === multicast) continue;
+    const most = maxDistinct(own);
+    if (complete && most < multicast) {
+      return violated(
+        "validity",
+        `process ${process} multicast ${multicast} messages and delivered ${most} of them`,
+        own.highest < multicast
+          ? [toSighting(process, { sender: process, seq: own.highest + 1, position: -1 })]
+          : [],
+      );
+    }
+    doubt ??= complete
+      ? `process ${process} may not have delivered all of its ${multicast} messages`
+      : `process ${process} didn't finish, and hasn't delivered all that it multicast`;
+  }
+  const missing = missingProcess(run);
+  if (missing !== undefined) doubt ??= `process ${missing} left no digest`;
+  return holdsUnless("validity", doubt);
+}
+
+// --- FIFO and causal order
+
+function checkFifo(
+  property: Property,
+  { digests }: DigestRun,
+  logs: readonly DigestLog[],
+): Verdict {
+  if (logs.length === 0) return inconclusive(property, "there is no digest");
+  let doubt: string | null = null;
+  for (const { process, digest: { firstSkip } } of logs) {
+    if (firstSkip === null) continue;
+    const { sender, seq } = firstSkip;
+    if (seq > (digests.get(sender)?.multicast ?? 0)) {
+      doubt ??=
+        `no digest says that ${formatMessage(firstSkip)}, delivered by process ${process}, was ` +
+        "multicast";
+      continue;
+    }
+    const sentence =
+      `process ${process} delivered ${formatMessage(firstSkip)} before or without one of ` +
+      `the messages that process ${sender} multicast earlier`;
+    return violated(property, sentence, [toSighting(process, firstSkip)]);
+  }
+  // If no number was skipped, every delivery was in sequence or a duplicate.
+  return holdsUnless(property, doubt);
+}
+
+/**
+ * Digests prove causal order only with a single sender, whose messages depend only on each other.
+ */
+function checkCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+  const { processes, digests } = run;
+  const fifo = checkFifo("causal", run, logs);
+  if (fifo.outcome !== "holds") return fifo;
+  const multicasts = range(processes).map((p) => digests.get(p)?.multicast ?? 0);
+  const areMulticastsConfirmed = multicasts.every((count, p) => highestDelivered(p, logs) <= count);
+  const isSingle = multicasts.filter((count) => count > 0).length <= 1;
+  // A message delivered before its multicast may be its own cause.
+  const isEarly = logs.some(({ digest }) => digest.firstEarly !== null);
+  return areMulticastsConfirmed && isSingle && !isEarly ? fifo : inconclusive("causal", NO_LOGS);
+}
+
+// --- total order
+
+function checkTotal(run: DigestRun, all: readonly DigestLog[]): Verdict {
+  const doubtful = tooFewLogs("total", run, all, "digest");
+  if (doubtful !== null) return doubtful;
+  // A process without deliveries agrees with all others.
+  const [first, ...others] = all.filter(({ digest }) => deliveries(digest) > 0);
+  if (first === undefined || others.length === 0) return holds("total");
+  const late = [first, ...others].find(({ digest }) => !areDuplicatesKnown(digest));
+  if (late !== undefined) return inconclusive("total", describeUnplaced(late));
+  const logs = [first, ...others];
+  const pair = findReordered(logs);
+  if (pair !== null) {
+    const [a, b] = pair;
+    const sentence = `processes ${a} and ${b} delivered the same messages in different orders`;
+    return violatedBy("total", sentence, pair);
+  }
+  const other = others.find(({ digest }) => digest.setHash !== first.digest.setHash);
+  if (other === undefined) return holds("total");
+  return inconclusive(
+    "total",
+    `processes ${first.process} and ${other.process} did not deliver the same messages, and ` +
+      NO_LOGS,
+  );
+}
+
+/** Finds two processes that delivered the same set in different sequences. */
+function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | null {
+  const firstOf = new Map<string, DigestLog>();
+  for (const log of logs) {
+    const { setHash, sequenceHash } = log.digest;
+    const first = firstOf.get(setHash);
+    if (first === undefined) firstOf.set(setHash, log);
+    else if (first.digest.sequenceHash !== sequenceHash) return [first.process, log.process];
+  }
+  return null;
+}
+
+// --- measures
+
+function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasures {
+  const isKnown = logs.every(({ digest }) => areDuplicatesKnown(digest));
+  const messages = countMessages(run, logs);
+  const total = messages === null ? null : sumBy(messages, (count) => count);
+  const repeated = sumBy(logs, ({ digest }) => sumBy(digest.senders, (counts) => counts.repeated));
+  const lostBy = (some: readonly DigestLog[]) => {
+    const different = sumBy(some, ({ digest }) => sumBy(digest.senders, minDistinct));
+    return isKnown && total !== null ? some.length * total - different : null;
+  };
+  return {
+    compared: logs.length,
+    messages: total,
+    rounds: Math.max(0, ...logs.map(({ digest }) => deliveries(digest))),
+    roundsOutOfOrder: isKnown && areIdentical(logs) ? 0 : null,
+    lost: lostBy(logs),
+    pending: lostBy(logs.filter(({ complete }) => !complete)),
+    duplicated: isKnown ? repeated : null,
+  };
+}
+
+/**
+ * Returns the number of messages that each process multicast; null unless it is known for all. For
+ * a process without a digest, it is known if some process delivered all its messages up to the
+ * highest delivered anywhere.
+ */
+function countMessages({ processes, digests }: DigestRun, logs: readonly DigestLog[]) {
+  const counts: number[] = [];
+  for (const sender of range(processes)) {
+    const highest = highestDelivered(sender, logs);
+    const own = digests.get(sender);
+    if (own !== undefined && highest > own.multicast) return null;
+    const isCovered = highest === 0 || logs.some(({ digest }) => {
+      const counted = digest.senders[sender]!;
+      return counted.highest === highest && minDistinct(counted) === highest;
+    });
+    if (own === undefined && !isCovered) return null;
+    counts.push(own?.multicast ?? highest);
+  }
+  return counts;
+}
+
+/** Whether all processes delivered the same sequence, without duplicates. */
+function areIdentical(logs: readonly DigestLog[]): boolean {
+  return logs.every(({ digest }) =>
+    digest.firstRepeat === null && digest.sequenceHash === logs[0]!.digest.sequenceHash &&
+    deliveries(digest) === deliveries(logs[0]!.digest)
+  );
+}
+
+/** Like `deliveredPerSecond` for journals, from the first and last delivery times. */
+function slowestRate(logs: readonly DigestLog[]): number | null {
+  if (logs.every(({ digest }) => deliveries(digest) === 0)) return null;
+  const rates = logs.flatMap(({ digest }) => deliveryRate(digest) ?? []);
+  return rates.length === 0 ? null : Math.min(...rates);
+}
+
+function deliveryRate(digest: DigestSummary): number | null {
+  const { firstAt, lastAt } = digest;
+  if (firstAt === null || lastAt === null) return 0;
+  return lastAt > firstAt ? (deliveries(digest) - 1) / (lastAt - firstAt) * 1000 : null;
+}
+
+// --- witnesses
+
+function formatMessage({ sender, seq }: DigestDelivery): string {
+  return `${sender}:${seq}`;
+}
+
+function toSighting(process: ProcessId, { sender, seq, position }: DigestDelivery): Sighting {
+  return { process, position, message: `${sender}:${seq}` };
+}

@@ -1,0 +1,148 @@
+/**
+ * Runs all checkers and measures on a run, and lists the properties that each order promises.
+ *
+ * ```ts
+ * import { Journal } from "../../history/journal.ts";
+ * import { checkRun, firstBroken, promised } from "./check_run.ts";
+ *
+ * const journal = new Journal(0);
+ * journal.multicast(1, 1, NaN, 100);
+ * journal.deliver(0, 1, 1, NaN);
+ * const run = { processes: 1, journals: new Map([[0, journal]]), incomplete: new Set<number>() };
+ * const result = checkRun(run);
+ * console.assert(result.verdicts.total.outcome === "holds");
+ * console.assert(firstBroken(promised("lamport"), result) === null);
+ * ```
+ */
+
+import type { ProcessId } from "../../base/process.ts";
+import type { LatencyOf, Run } from "../../history/run.ts";
+import type { ViewChanges } from "../../history/view_changes.ts";
+import { checkAgreement } from "./agreement.ts";
+import { checkCausal } from "./causal.ts";
+import { checkClock } from "./clock.ts";
+import { checkFifo } from "./fifo.ts";
+import { checkIntegrity } from "./integrity.ts";
+import { measure, type Measures } from "./measures.ts";
+import { checkPrefix } from "./prefix.ts";
+import { checkTotal } from "./total.ts";
+import { checkValidity } from "./validity.ts";
+import { checkViews } from "./views.ts";
+import { exceptUnseen, type Property, type Verdict } from "./verdict.ts";
+import {
+  deliveredPerSecond,
+  latencies,
+  type Percentiles,
+  percentiles,
+} from "../history/latencies.ts";
+import { MessageIndex } from "../history/message_index.ts";
+
+export type { LatencyOf, Percentiles };
+
+/** The verdicts and measures of a run. */
+export interface CheckResult {
+  readonly verdicts: Readonly<Record<Property, Verdict>>;
+  readonly measures: Measures;
+  /** Latency in milliseconds; null if no message has both times. */
+  readonly latencyMs: Percentiles | null;
+  /**
+   * The number of messages that the latency covers: those with known times that were delivered by
+   * every process that finished the run, or by their senders.
+   */
+  readonly latencyMessages: number;
+  /** The latency to the sender's own delivery, using one clock. */
+  readonly ownLatencyMs: Percentiles | null;
+  /** The delivery rate of the slowest process; null if it can't be measured. */
+  readonly deliveredPerSecond: number | null;
+  /** The view changes; null if there were none, or if they are unknown. */
+  readonly views: ViewChanges | null;
+}
+
+/** Facts about a run besides its journals. */
+export interface CheckOptions {
+  /**
+   * The group's delivery order. It matters after a crash or a partition: in `fifo` and `causal`
+   * order, the affected process may have delivered messages that the others don't.
+   */
+  order?: string;
+  /** The delivery that latency is measured to; `last-delivery` by default. */
+  latencyOf?: LatencyOf;
+  /** Processes whose journals may have holes, since some lines were unreadable. */
+  damaged?: ReadonlySet<ProcessId>;
+  /** The processes that are known to have exited during the run. */
+  ended?: ReadonlySet<ProcessId>;
+  /**
+   * Describes any other part of the run that the journals don't show, in a sentence without a full
+   * stop.
+   */
+  unseen?: string | null;
+}
+
+const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
+  integrity: checkIntegrity,
+  validity: checkValidity,
+  agreement: checkAgreement,
+  fifo: checkFifo,
+  causal: checkCausal,
+  total: checkTotal,
+  prefix: checkPrefix,
+  clock: checkClock,
+  views: checkViews,
+};
+
+/** Checks a run by its journals alone, in about a second for a million deliveries. */
+export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
+  const isUniform = options.order !== "fifo" && options.order !== "causal";
+  const index = new MessageIndex(run, options.damaged, isUniform);
+  const verdicts = Object.fromEntries(
+    Object.entries(CHECKS).map(([property, check]) => [property, check(index)]),
+  ) as Record<Property, Verdict>;
+  const { latencyOf = "last-delivery", unseen = null, ended = new Set() } = options;
+  const own = latencies(index, "own-delivery");
+  const reported = latencyOf === "own-delivery" ? own : latencies(index, latencyOf);
+  return {
+    verdicts: exceptUnseen(verdicts, index.unseen() ?? unseen),
+    measures: measure(index),
+    latencyMs: percentiles(reported),
+    latencyMessages: reported.length,
+    ownLatencyMs: percentiles(own),
+    deliveredPerSecond: deliveredPerSecond(index),
+    views: index.views?.changes(ended) ?? null,
+  };
+}
+
+const FIFO = ["integrity", "validity", "agreement", "fifo"] as const;
+const TOTAL = [...FIFO, "causal", "total", "views"] as const;
+
+const PROMISES: ReadonlyMap<string, readonly Property[]> = new Map<string, readonly Property[]>([
+  // Best effort, but duplicates are dropped and a process delivers its own messages.
+  ["none", ["integrity", "validity"]],
+  ["fifo", [...FIFO, "views"]],
+  ["causal", [...FIFO, "causal", "views"]],
+  ["lamport", TOTAL],
+  ["sequencer", TOTAL],
+]);
+
+/**
+ * Returns the properties that an order promises, in reporting order.
+ *
+ * @throws {RangeError} There is no such order.
+ */
+export function promised(order: string): readonly Property[] {
+  const properties = PROMISES.get(order);
+  if (properties === undefined) {
+    throw new RangeError(
+      `There is no order ${JSON.stringify(order)}; there are ${[...PROMISES.keys()].join(", ")}`,
+    );
+  }
+  return properties;
+}
+
+/** Returns the verdict of the first violated property among `properties`, or null. */
+export function firstBroken(
+  properties: readonly Property[],
+  result: Pick<CheckResult, "verdicts">,
+): Verdict | null {
+  const broken = properties.find((property) => result.verdicts[property].outcome === "violated");
+  return broken === undefined ? null : result.verdicts[broken];
+}

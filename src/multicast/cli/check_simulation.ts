@@ -1,0 +1,71 @@
+/**
+ * Checks a simulated run for violated promises, liveness failures, and internal errors that the
+ * history doesn't show.
+ */
+
+import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
+import type { FoundViolation } from "../../report/simulated_run.ts";
+import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
+import { checkRun, promised } from "../checkers/check_run.ts";
+import { checkPace } from "../checkers/pace.ts";
+import { findPaxosViolation } from "../checkers/paxos.ts";
+import type { Property } from "../checkers/verdict.ts";
+import type {
+  OrderSimulationResult,
+  UnfinishedProcess,
+} from "../simulator/order_simulation_options.ts";
+
+/**
+ * Checks a run against the demanded properties. Liveness, the Paxos invariants, the absence of
+ * defects and Lamport's clock condition are always checked; every protocol with a Lamport clock
+ * promises the last.
+ */
+export function checkSimulation(
+  order: string,
+  result: OrderSimulationResult,
+  demanded: readonly Property[] = promised(order),
+): SimulationVerdict {
+  const { verdicts } = checkRun(result.run, { order });
+  const violations: FoundViolation[] = [];
+  const notDemanded: FoundViolation[] = [];
+  for (const property of [...REPORTED_PROPERTIES, "views", "clock"] as const) {
+    const { outcome, witness } = verdicts[property];
+    if (outcome !== "violated") continue;
+    const isDemanded = property === "clock" || demanded.includes(property);
+    (isDemanded ? violations : notDemanded).push({ property, witness: witness!.sentence });
+  }
+  const broken = findPaxosViolation(result.ballots);
+  if (broken !== null) violations.push({ property: "paxos", witness: broken });
+  const [unfinished, ...others] = result.stuck;
+  if (unfinished !== undefined) {
+    const witness = describe(unfinished) + alsoStuck(others);
+    violations.push({ property: "liveness", witness });
+  }
+  const late = checkPace(result.run, result.pace, demanded.includes("agreement"));
+  if (late !== null) violations.push({ property: "pace", witness: late.sentence });
+  if (result.defects.length > 0) {
+    violations.push({ property: "defect", witness: result.defects.join("; ") });
+  }
+  return { violations, notDemanded };
+}
+
+/** Returns all violations in a run of `order`. */
+export function findViolations(
+  order: string,
+  result: OrderSimulationResult,
+): readonly FoundViolation[] {
+  return checkSimulation(order, result).violations;
+}
+
+function describe({ process, state, waitingFor }: UnfinishedProcess): string {
+  const what = waitingFor.length === 0
+    ? "isn't waiting for anybody"
+    : `is waiting for process ${waitingFor.join(", ")}`;
+  return `process ${process} didn't finish in time after the network had healed: its state is ` +
+    `"${state}", and it ${what}`;
+}
+
+function alsoStuck(others: readonly UnfinishedProcess[]): string {
+  if (others.length === 0) return "";
+  return `; nor did process ${others.map(({ process }) => process).join(", ")}`;
+}

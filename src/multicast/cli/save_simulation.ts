@@ -1,0 +1,303 @@
+/** Saves the run that a campaign of ordered multicasts selects, as logs and a report. */
+
+import { commandLine } from "../../os/shell_quote.ts";
+import { nameList } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { BUILD } from "../../cli/version.ts";
+import { leastDelayMs } from "../../net/emulation/link_spec.ts";
+import { regionOf, type Topology } from "../../net/emulation/topology.ts";
+import { assert } from "../../base/assert.ts";
+import { writeReport } from "../../report/cli/write_report.ts";
+import { isDemanded } from "../../report/checked_properties.ts";
+import type { OrderReport, ReportData, ReportedVerdict } from "../../report/report_data.ts";
+import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
+import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
+import { grouped } from "../../report/model/event_text.ts";
+import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
+import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
+import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
+import {
+  bugFacts,
+  describeOutcome,
+  formatRunCounts,
+} from "../../simulation/cli/simulation_report.ts";
+import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
+import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
+import { checkRun } from "../checkers/check_run.ts";
+import { checkPace } from "../checkers/pace.ts";
+import type { Property } from "../checkers/verdict.ts";
+import type { RunNotes } from "../host/log_directory.ts";
+import { writeRun } from "../host/run_folder.ts";
+import { NetworkRecorder } from "../simulator/network_recorder.ts";
+import type {
+  OrderCounts,
+  OrderSimulationOptions,
+  OrderSimulationResult,
+} from "../simulator/order_simulation_options.ts";
+import { OrderSimulation } from "../simulator/order_simulation.ts";
+import { runEvent } from "./run_verdicts.ts";
+import { multicastReport, type ReportableRun, reportRun } from "./multicast_report.ts";
+
+type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
+
+/** The part of a campaign's plan that a saved run describes. */
+interface SavedPlan extends CampaignPlan<OrderRun> {
+  readonly demanded: readonly Property[];
+  readonly isChecked: boolean;
+  topologyOf(options: OrderSimulationOptions): Topology | null;
+}
+
+/** A run to save, and its campaign. */
+export interface SelectedRun {
+  readonly run: OrderRun;
+  readonly plan: SavedPlan;
+  readonly tally: SimulationTally;
+  /** Whether the run was shrunk from the one that the campaign found. */
+  readonly isShrunk: boolean;
+  /** The command that replays the run. */
+  readonly command: string;
+}
+
+/** The network trace of a run. */
+type SimulationTrace = NonNullable<ReportableRun["trace"]>;
+
+/**
+ * Saves the run to the paths in the options, and prints them.
+ *
+ * @throws {Error} naming the file, if it can't be written.
+ */
+export async function saveSimulation(
+  selected: SelectedRun,
+  { history, report }: Pick<CampaignOptions, "history" | "report">,
+  terminal: Terminal,
+): Promise<void> {
+  if (history === undefined && report === undefined) return;
+  const trace = await record(selected.run, terminal);
+  if (history !== undefined) await writeLogs(history, selected, trace, terminal);
+  if (report !== undefined) {
+    await writeReport(report, await orderDocument(selected, trace, report), terminal);
+  }
+}
+
+/**
+ * Replays the run with a network recorder. The user still wants the results of an interrupted
+ * campaign, so only a second signal, which exits the program, stops this.
+ */
+async function record(
+  { options, result }: OrderRun,
+  terminal: Terminal,
+): Promise<SimulationTrace> {
+  const recorder = new NetworkRecorder(options);
+  const simulation = new OrderSimulation(options, recorder);
+  const neverAborted = new AbortController().signal;
+  await runInSlices(
+    simulation,
+    new Yielder(neverAborted, () => terminal.progress(`Recording seed ${options.seed}`)),
+  );
+  terminal.progress("");
+  assert(simulation.result().traceHash === result.traceHash, "a recorder changes nothing");
+  return recorder.trace();
+}
+
+async function writeLogs(
+  history: string,
+  selected: SelectedRun,
+  trace: SimulationTrace,
+  terminal: Terminal,
+): Promise<void> {
+  const { options, result } = selected.run;
+  const { run, traceHash } = result;
+  const { order, seed } = options;
+  const { command, ...notes } = simulationNotes(selected);
+  const facts = {
+    processes: run.processes,
+    incomplete: run.incomplete,
+    latencyOf: "last-delivery",
+    metadata: { order, seed, traceHash, replay: command, ...notes },
+  } as const;
+  const directory = await writeRun(history, order, run.journals.values(), facts, trace);
+  terminal.event({ event: "history", directory, seed });
+  terminal.print(`Logs of seed ${seed}: ${directory}`);
+}
+
+/** Returns the facts about a run other than its journals. */
+export function simulationNotes(
+  selected: SelectedRun,
+): Omit<
+  RunNotes,
+  | ("senders" | "isUnpaced" | "clockJumpMs" | "overflowed" | "paths" | "busyRates")
+  | ("corrupted" | "ended" | "problems")
+> {
+  const { run: { options, result }, plan, command } = selected;
+  const { processes, messages } = options;
+  const topology = plan.topologyOf(options);
+  const all = Array.from({ length: processes }, (_, process) => process);
+  return {
+    messagesPerPeer: messages,
+    names: all.map((process) => `p${process}`),
+    regions: all.map((process) => topology === null ? null : regionOf(topology, process)),
+    delaysMs: all.map((from) =>
+      all.map((to) => from === to ? null : minDelayMs(options, from, to))
+    ),
+    datagrams: result.datagrams,
+    bytes: result.bytes,
+    version: BUILD,
+    command,
+    facts: runFacts(selected),
+  };
+}
+
+/** Returns the minimum one-way delay between two processes. */
+function minDelayMs({ links, faults }: OrderSimulationOptions, from: number, to: number): number {
+  return faults.delayMinMs + (links === null ? 0 : leastDelayMs(links(from, to)));
+}
+
+/** Builds the report that will be written to `file`. */
+async function orderDocument(
+  selected: SelectedRun,
+  trace: SimulationTrace,
+  file: string,
+): Promise<ReportData> {
+  const notes = simulationNotes(selected);
+  const order = withSimulatedVerdicts(
+    await reportRun(reportableRun(selected, notes, trace)),
+    selected,
+  );
+  const report = multicastReport([order], {
+    version: BUILD,
+    command: `${notes.command} ${commandLine(["--report", file])}`,
+    facts: notes.facts,
+  });
+  const title = `${report.title}, seed ${selected.run.options.seed}`;
+  return { ...report, title, summary: [...campaignSummary(selected, order), ...report.summary] };
+}
+
+function reportableRun(
+  { run: { options, result }, plan }: SelectedRun,
+  { names, regions, delaysMs }: Pick<RunNotes, "names" | "regions" | "delaysMs">,
+  trace: SimulationTrace,
+): ReportableRun {
+  const { order, processes, messages } = options;
+  const { run, datagrams, bytes } = result;
+  const judgement = checkRun(run, { order });
+  const demanded = PROMISED_PROPERTIES.filter((property) => plan.demanded.includes(property));
+  const event = runEvent({
+    order,
+    peers: processes,
+    messagesPerPeer: messages,
+    latencyOf: "last-delivery",
+    traffic: { datagrams, bytes },
+    measuresRate: false,
+    ...(plan.isChecked ? { demanded } : {}),
+  }, judgement);
+  return { event, judgement, run, names, regions, delays: delaysMs, trace };
+}
+
+/**
+ * Adds the verdicts that only simulations have, and marks Lamport's clock condition as demanded.
+ */
+function withSimulatedVerdicts(
+  order: OrderReport,
+  { run: { verdict, result }, plan }: SelectedRun,
+): OrderReport {
+  const found = (property: string): ReportedVerdict => {
+    const violation = verdict.violations.find((each) => each.property === property);
+    const outcome = violation === undefined ? "holds" : "violated";
+    const sentence = violation?.witness ?? null;
+    return { property, outcome, isPromised: true, sentence, reason: null, sightings: [] };
+  };
+  const pace = found("pace");
+  const late = checkPace(result.run, result.pace, plan.demanded.includes("agreement"));
+  const defects = [
+    { ...pace, sightings: late?.sightings ?? [] },
+    found("paxos"),
+    found("defect"),
+  ]
+    .filter(({ outcome }) => outcome === "violated");
+  const verdicts = order.verdicts.map((verdict) =>
+    verdict.property === "clock" ? { ...verdict, isPromised: true, isDemanded: true } : verdict
+  );
+  return { ...order, verdicts: [...verdicts, liveness(found("liveness"), result), ...defects] };
+}
+
+/** Liveness is inconclusive if the unfinished processes are only waiting for crashed ones. */
+function liveness(
+  found: ReportedVerdict,
+  { crashed, unfinished }: OrderRun["result"],
+): ReportedVerdict {
+  if (found.outcome === "violated" || unfinished.length === 0) return found;
+  const who = nameList([...crashed].map((process) => `process ${process}`));
+  const reason = `${who} crashed, and the others wait for ${crashed.size === 1 ? "it" : "them"}`;
+  return { ...found, outcome: "inconclusive", reason };
+}
+
+/** Summarizes how the run was found, and whether it kept the demanded properties. */
+function campaignSummary(
+  { run, plan, tally, isShrunk }: SelectedRun,
+  { verdicts }: OrderReport,
+): string[] {
+  const isInconclusive = verdicts.some((verdict) =>
+    verdict.outcome === "inconclusive" && isDemanded(verdict)
+  );
+  const { isChecked, demanded } = plan;
+  const demand = isChecked ? `checked property (${demanded.join(", ")})` : "promised property";
+  return [
+    describeOutcome(tally, run, isShrunk, demand),
+    ...(plan.bug === null ? [] : [`The bug: ${plan.bug.explanation}.`]),
+    ...(isInconclusive
+      ? ["Some properties can't be checked, because a process didn't finish."]
+      : []),
+  ];
+}
+
+function runFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNotes["facts"] {
+  const topology = plan.topologyOf(options);
+  return [
+    ["Processes", String(options.processes)],
+    ["Messages per process", String(options.messages)],
+    ["Order", options.order],
+    ...bugFacts(plan.bug),
+    ...(plan.isChecked ? [["Checked", plan.demanded.join(", ")]] as const : []),
+    ["Options", commandLine(minimalArgs(plan.commandLine, options))],
+    ...(topology === null ? [] : [["Topology", topology.name]] as const),
+    ["Seed", String(options.seed)],
+    ["Runs", formatRunCounts(tally)],
+    ...faultFacts(result.faults),
+    ["Virtual time", formatTime(result.virtualMs)],
+    ["Trace hash", result.traceHash],
+  ];
+}
+
+function formatTime(ms: number): string {
+  return ms < 1000 ? `${ms.toFixed(1)} ms` : `${(ms / 1000).toFixed(1)} s`;
+}
+
+const FAULT_LABELS: Readonly<Record<keyof OrderCounts, string>> = {
+  lost: "Datagrams lost",
+  duplicated: "Datagrams duplicated",
+  reordered: "Datagrams reordered",
+  forged: "Datagrams forged by an attacker",
+  cut: "Datagrams cut by partitions",
+  clogged: "Datagrams delayed by blocked links",
+  overflowed: "Datagrams lost to full buffers",
+  swallowed: "Datagrams too large for a link",
+  crashed: "Crashes",
+  paused: "Pauses",
+  partitions: "Partitions",
+  started: "Processes started late or restarted",
+  moved: "Processes back at a new address",
+  refused: "Connections refused by firewalls",
+  oneWay: "One-way faults that never healed",
+  excluded: "Live processes excluded",
+  views: "View changes",
+  interrupted: "Phases of view changes interrupted",
+  stale: "Messages from earlier ballots",
+};
+
+/** Lists the faults that occurred, with their counts. */
+function faultFacts(counts: OrderCounts): RunNotes["facts"] {
+  const kinds = Object.keys(FAULT_LABELS) as (keyof OrderCounts)[];
+  const happened = kinds.filter((kind) => counts[kind] > 0);
+  if (happened.length === 0) return [["Faults", "none"]];
+  return happened.map((kind) => [FAULT_LABELS[kind], grouped(counts[kind])]);
+}

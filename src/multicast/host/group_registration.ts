@@ -1,0 +1,395 @@
+/**
+ * Keeps a member of a named group registered with the manager, and reads the list of other members.
+ *
+ * Members of a group with a title are registered as `TITLE/NAME`, and members of a chat by their
+ * names alone. Experiment peers may use the same manager. A member refuses any run that a
+ * comparison server starts on its control address, and the peers then continue without it.
+ */
+
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  decodeControlReply,
+} from "../wire/control_messages.ts";
+import type { LostMember, ProcessDetails } from "../../manager/wire/manager_messages.ts";
+import { isProvenDead } from "./death_proof.ts";
+import {
+  askToForget,
+  type MemberList,
+  readList,
+  Registration,
+  type RegistrationState,
+  retryWhileUnavailable,
+} from "../../manager/host/manager_client.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { ownIdentity } from "../../os/process_identity.ts";
+import { resolveHost } from "../../net/resolve.ts";
+import { isSameProcess } from "../../manager/protocol/group_record.ts";
+import type { View } from "../protocol/views/view.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
+import type { Contact } from "../protocol/discovery/named_group_events.ts";
+
+/** The polling interval while the member is looking for its group. */
+const READ_EVERY_MS = 500;
+
+/** How often the first member of a view polls the list, to find another group of the same name. */
+const SPLIT_CHECK_MS = 2000;
+
+/**
+ * Known deaths are repeated in each list while reads are at most this far apart. After a longer
+ * gap, a new process may have used the name and address unnoticed.
+ */
+const DEATHS_KEPT_MS = 5000;
+
+/** The maximum number of recent deaths to repeat. */
+const MAX_DEATHS = 200;
+
+/**
+ * The timeout for a process registered under the same name to respond. Otherwise it has exited or
+ * is paused.
+ */
+const CONFLICT_CHECK_TIMEOUT_MS = 1000;
+
+/** Separates a group's title from a member's name. Neither can contain it. */
+const SEPARATOR = "/";
+
+/** The possible members of a group. */
+export interface GroupList {
+  readonly contacts: readonly Contact[];
+  /** Whether the list is complete. A restarted manager doesn't know all members yet. */
+  readonly isComplete: boolean;
+  /**
+   * Whether a group of programs with this name had installed a view before this process registered.
+   */
+  readonly hasExisted: boolean;
+  /**
+   * The processes that this machine proves dead. They aren't among the contacts. Later lists repeat
+   * them, because the manager forgets them immediately.
+   */
+  readonly dead: readonly Contact[];
+}
+
+export interface GroupRegistrationOptions {
+  readonly manager: Address;
+  readonly authenticator: Authenticator | undefined;
+  readonly name: string;
+  readonly title: string | undefined;
+  /** This process's ID in views. */
+  readonly id: number;
+  /** The advertised UDP address. */
+  readonly udp: Address;
+  /**
+   * Whether `udp` belongs to a NAT router or proxy rather than to this process's socket.
+   *
+   * @default {false}
+   */
+  readonly isAddressForwarded?: boolean | undefined;
+  /**
+   * If given, a member of a group of programs waits for an unavailable manager until the signal
+   * aborts.
+   */
+  readonly signal?: AbortSignal | undefined;
+  /** The host to listen on for comparison servers. */
+  readonly controlHost: string;
+  readonly onWarning: (reason: string) => void;
+}
+
+/** A member's entry in the manager's list. */
+export class GroupRegistration {
+  readonly #options: GroupRegistrationOptions;
+  readonly #abort = new AbortController();
+  #server!: TcpServer;
+  #registration!: Registration;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #reading: Promise<void> = Promise.resolve();
+  #hasWarnedOfConflict = false;
+  #reportedView: Pick<View, "group" | "number"> | null = null;
+  #dead: readonly Contact[] = [];
+  #readAt = -Infinity;
+
+  /**
+   * Registers the member.
+   *
+   * @throws {Error} with a one-line message, if that fails or another member has this name; or the
+   * signal's reason.
+   */
+  static async open(options: GroupRegistrationOptions): Promise<GroupRegistration> {
+    const { title, signal, onWarning } = options;
+    const registration = new GroupRegistration(options);
+    registration.#server = await TcpServer.listen(
+      { host: options.controlHost, port: 0 },
+      (connection) => registration.#refuse(connection),
+      { deadlineMs: 10_000, authenticator: options.authenticator },
+    );
+    const retry = title === undefined ? undefined : signal && { signal, onWarning };
+    try {
+      await retryWhileUnavailable(() => registration.#register(), retry);
+    } catch (error) {
+      await registration.#server.close();
+      throw error;
+    }
+    return registration;
+  }
+
+  private constructor(options: GroupRegistrationOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns the possible members: the registered ones in order of registration, then the lost ones.
+   *
+   * @throws {Error} with a one-line message that names the manager, if it doesn't reply.
+   */
+  async read(): Promise<GroupList> {
+    const list = await this.#list(this.#abort.signal);
+    if (performance.now() - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
+    this.#readAt = performance.now();
+    const { hasExisted } = this.#registration;
+    const isComplete = list.isComplete;
+    if (this.#options.title === undefined) {
+      // A chat may start without its lost members.
+      const contacts = list.members.map((member) => this.#toContact(member));
+      return { contacts, isComplete, hasExisted, dead: [] };
+    }
+    const entries = [...list.members, ...list.lost];
+    const dead = await this.#findDead(entries);
+    if (list.isForGroup) await this.#forgetDead(dead);
+    const contacts = entries.filter((entry) => !dead.includes(entry))
+      .map((entry) => this.#toContact(entry));
+    return { contacts, isComplete, hasExisted, dead: this.#recordDeaths(dead, contacts) };
+  }
+
+  /**
+   * Reports this member's view to the manager; null means no view. Repeated calls with the same
+   * view are free.
+   */
+  report(view: Pick<View, "group" | "number" | "members"> | null): void {
+    if (this.#options.title === undefined) return; // Split chats merge again, so the manager doesn't need their views.
+    const last = this.#reportedView;
+    if (view?.group === last?.group && view?.number === last?.number) return;
+    this.#reportedView = view;
+    if (view === null) return this.#registration.report(null);
+    const members = view.members.map(({ name, host, port, id }) => ({
+      name: this.#listed(name),
+      udp: { host, port },
+      id,
+    }));
+    this.#registration.report({ group: view.group, number: view.number, members });
+  }
+
+  /**
+   * Makes the manager forget the superseded processes of this name. Returns whether it listed any.
+   *
+   * @throws {Error} like `read`.
+   */
+  async forget(name: string): Promise<boolean> {
+    const { manager, authenticator } = this.#options;
+    const { signal } = this.#abort;
+    // Older managers list no superseded processes.
+    if (!(await this.#list(signal)).isForGroup) return false;
+    const request = { by: "replacement", name: this.#listed(name) } as const;
+    return await askToForget(manager, request, { signal, authenticator }) === "forgotten";
+  }
+
+  /**
+   * Polls the list: often while `isWanted` is true, and otherwise less often while `isFirst` is
+   * true, meaning that this is the first member of its view.
+   */
+  watch(
+    isWanted: () => boolean,
+    onList: (list: GroupList) => void,
+    isFirst: () => boolean = () => false,
+  ): void {
+    const isDue = () =>
+      isWanted() || (isFirst() && performance.now() - this.#readAt >= SPLIT_CHECK_MS);
+    this.#timer = setTimeout(() => {
+      this.#reading = this.#poll(isDue, onList).then(() => {
+        if (!this.#abort.signal.aborted) this.watch(isWanted, onList, isFirst);
+      });
+    }, READ_EVERY_MS);
+  }
+
+  /** Deregisters. */
+  async close(): Promise<void> {
+    this.#abort.abort(new Error("closed here"));
+    clearTimeout(this.#timer);
+    await this.#reading;
+    await this.#registration.close();
+    await this.#server.close();
+  }
+
+  /** Reads this group's part of the manager's list. */
+  async #list(signal: AbortSignal | undefined): Promise<MemberList> {
+    const { manager, authenticator, title } = this.#options;
+    const list = await readList(manager, { signal, authenticator, group: title });
+    const isOurs = ({ name }: LostMember) =>
+      title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#listed(""));
+    return { ...list, members: list.members.filter(isOurs), lost: list.lost.filter(isOurs) };
+  }
+
+  #toContact(entry: LostMember): Contact {
+    const { udp: { host, port }, id } = entry;
+    const contact = {
+      name: entry.name.slice(this.#listed("").length),
+      host,
+      port,
+      ...(id !== undefined && { id }),
+    };
+    return entry.isSuperseded && !this.#isOwn(entry) ? { ...contact, isSuperseded: true } : contact;
+  }
+
+  #isOwn({ name, id }: LostMember): boolean {
+    return name === this.#listed(this.#options.name) && id === this.#options.id;
+  }
+
+  async #findDead(entries: readonly LostMember[]): Promise<LostMember[]> {
+    const { host } = this.#options.manager;
+    const isManagerLocal = isOwnHost(await resolveHost(host).catch(() => host));
+    return entries.filter((entry) => !this.#isOwn(entry) && isProvenDead(entry, isManagerLocal));
+  }
+
+  async #forgetDead(dead: readonly LostMember[]): Promise<void> {
+    const { manager, authenticator } = this.#options;
+    const { signal } = this.#abort;
+    try {
+      for (const { name, udp, id } of dead) {
+        await askToForget(manager, { by: "proof", name, udp, id }, { signal, authenticator });
+      }
+    } catch {
+      // The proofs hold anyway, and the next read sends them again.
+    }
+  }
+
+  /**
+   * Adds to the known deaths, and returns them. Without IDs, a contact with the same name and
+   * address is a later process, which must not be confused with the dead one.
+   */
+  #recordDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
+    const added = dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id }));
+    const all = [...this.#dead, ...added];
+    const isSame = (a: Contact, b: Contact) =>
+      isSameProcess({ name: a.name, udp: a, id: a.id }, { name: b.name, udp: b, id: b.id });
+    this.#dead = all.filter((one, i) =>
+      all.findIndex((other) => isSame(one, other)) === i &&
+      !contacts.some((other) => isSame(one, other))
+    ).slice(-MAX_DEATHS);
+    return this.#dead;
+  }
+
+  /**
+   * Throws if a live member already has this name, since registering would replace it in the list.
+   */
+  async #checkNameConflict({ members }: MemberList): Promise<void> {
+    const { name, udp, authenticator } = this.#options;
+    const other = members.find((member) => member.name === this.#listed(name));
+    if (other === undefined || formatAddress(other.udp) === formatAddress(udp)) return;
+    if (await isInGroup(other.control, authenticator)) {
+      throw new Error(`${name} is already in the ${this.#noun}; choose another name`);
+    }
+  }
+
+  /** Returns a member's name in the manager's list. */
+  #listed(name: string): string {
+    const { title } = this.#options;
+    return title === undefined ? name : `${title}${SEPARATOR}${name}`;
+  }
+
+  get #noun(): string {
+    return this.#options.title === undefined ? "chat" : "group";
+  }
+
+  /** Refuses any request on the control port. */
+  async #refuse(connection: TcpConnection): Promise<void> {
+    const { name, onWarning } = this.#options;
+    for await (const request of connection) {
+      const reason = `${name} is in a ${this.#noun}, and can't take part in a run`;
+      await connection.send({ type: "refused", reason } satisfies ControlReply);
+      // Only a process that is checking for a name conflict opens with this request.
+      const isConflictCheck = (request as { readonly type?: unknown } | null)?.type === "alive";
+      if (!isConflictCheck || this.#hasWarnedOfConflict) return;
+      this.#hasWarnedOfConflict = true;
+      return onWarning(`another process called ${name} tried to join, and was refused`);
+    }
+  }
+
+  async #register(): Promise<void> {
+    const { manager, authenticator, name, title, udp, signal, onWarning } = this.#options;
+    const list = await this.#list(signal);
+    await this.#checkNameConflict(list);
+    const registrant = {
+      name: this.#listed(name),
+      udp,
+      control: { host: udp.host, port: this.#server.address.port },
+      region: null,
+      lasting: true,
+      ...(title === undefined ? {} : this.#details(list)),
+    };
+    this.#registration = await Registration.open(manager, registrant, {
+      authenticator,
+      onState: (state) => this.#warn(state),
+      onHidden: onWarning,
+    });
+  }
+
+  #details({ seenAt }: MemberList): ProcessDetails {
+    const { id, udp, isAddressForwarded = false } = this.#options;
+    // The manager fills in the host that it sees, which may be a NAT router's.
+    const isBehindNat = isUnspecified(udp.host) && seenAt !== undefined && !isOwnHost(seenAt);
+    const identity = ownIdentity() ?? undefined;
+    return { id, isAddressForwarded: isAddressForwarded || isBehindNat, identity };
+  }
+
+  async #poll(isDue: () => boolean, onList: (list: GroupList) => void): Promise<void> {
+    try {
+      await this.#reclaimName();
+      if (isDue()) onList(await this.read());
+    } catch {
+      // The registration notices the failure too, and reports it.
+    }
+  }
+
+  /** Registers again if the process that took over this name is gone. */
+  async #reclaimName(): Promise<void> {
+    const listed = this.#listed(this.#options.name);
+    const { state } = this.#registration;
+    if (state.type !== "replaced" || state.by !== listed) return;
+    const { members } = await this.#list(this.#abort.signal);
+    if (members.every(({ name }) => name !== listed)) this.#registration.reclaim();
+  }
+
+  #warn(state: RegistrationState): void {
+    const { name, onWarning } = this.#options;
+    if (state.type === "unreachable") onWarning(`${state.reason}; trying again`);
+    if (state.type === "replaced") {
+      const who = state.by === this.#listed(name) ? `another ${name}` : state.by;
+      onWarning(`${who} has registered in place of this process`);
+    }
+  }
+}
+
+/** Returns whether a live group member has this control address. */
+async function isInGroup(
+  control: Address,
+  authenticator: Authenticator | undefined,
+): Promise<boolean> {
+  const timeoutMs = CONFLICT_CHECK_TIMEOUT_MS;
+  try {
+    const connection = await connectTcp("process", control, {
+      timeoutMs,
+      authenticator,
+      deadlineMs: timeoutMs,
+    });
+    try {
+      void connection.send({ type: "alive" } satisfies ControlRequest);
+      return decodeControlReply(await connection.receive()).type === "refused";
+    } finally {
+      connection.close();
+    }
+  } catch {
+    return false;
+  }
+}

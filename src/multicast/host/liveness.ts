@@ -1,0 +1,309 @@
+/**
+ * Liveness connections: TCP connections that detect a crash faster than heartbeats do.
+ *
+ * Each process listens on TCP at the number of its UDP port, and connects to the next few members
+ * of its view. A member never closes these connections or stops listening. When a process exits,
+ * its kernel does both; a paused process keeps both. There are two results:
+ *
+ * - **Suspicion**: the connection was closed, and the port then refuses a new one. A firewall or a
+ *   proxy can do the same to a live member, so this only speeds up the decision of a majority.
+ * - **Proof**: the connection has ended, and the process's kernel confirms that it has exited. A
+ *   member on the same machine asks that kernel directly; others get the answer from a process
+ *   restarted there.
+ *
+ * A machine that vanishes closes nothing, and its connections stay half open for hours. Windows
+ * resets the connections of a process that exits. In both cases only heartbeats detect the failure.
+ */
+
+import type { Address } from "../../base/address.ts";
+import { Backoff } from "../../base/backoff.ts";
+import type { Millis } from "../../base/process.ts";
+import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { pause, waitAtMost } from "../../os/pause.ts";
+import {
+  hasExited,
+  ownIdentity,
+  type ProcessIdentity,
+  processState,
+} from "../../os/process_identity.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
+import { isSameMember, type Member } from "../protocol/views/view.ts";
+import {
+  decodeHere,
+  decodeWatch,
+  type Exited,
+  type Here,
+  type Watch,
+} from "../wire/liveness_messages.ts";
+
+/** A connection that sends no request within this time is closed. */
+const REQUEST_TIMEOUT_MS: Millis = 10_000;
+
+/** The number of ephemeral ports to try until one is free for both UDP and TCP. */
+const MAX_PORTS = 5;
+
+/** The initial and maximum delay between attempts to connect. */
+const FIRST_RETRY_MS: Millis = 1;
+const MAX_RETRY_MS: Millis = 1000;
+
+/**
+ * The kernel closes a process's files before it reports the exit. Suspicion of a local process
+ * waits this long for the proof, so that the survivor in a group of two doesn't first report that
+ * it is cut off.
+ */
+const PROOF_WAIT_MS: Millis = 100;
+
+export interface LivenessOptions {
+  /** Called when a watched member has closed its connection, and its port refuses a new one. */
+  readonly onSuspect: (member: Member) => void;
+  /** Called when a watched member's kernel proves that its process has exited. */
+  readonly onExit: (member: Member) => void;
+  readonly authenticator?: Authenticator | undefined;
+  /**
+   * The number of members to watch. Each costs a connection; unwatched members get no proof.
+   *
+   * @default {3}
+   */
+  readonly watchedCount?: number;
+  /**
+   * Handles any request other than `watch`.
+   *
+   * @throws {Error} if the request is invalid.
+   */
+  readonly answer?: (request: unknown) => object;
+}
+
+/** The incoming and outgoing liveness connections of one process. */
+export class LivenessMonitor {
+  readonly #options: LivenessOptions;
+  /** Null if another program has the port. */
+  #server: TcpServer | null = null;
+  /** The incoming connections, each with the member that it wants to watch. */
+  readonly #watchers = new Map<TcpConnection, Watch>();
+  #self: Omit<Watch, "type"> | null = null;
+  #watched: readonly LivenessConnection[] = [];
+
+  constructor(options: LivenessOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Opens a UDP socket, and listens on TCP at the same port number. If the TCP port is taken and
+   * any port will do, tries another one. Without a TCP port, others detect this process's exit only
+   * by heartbeats.
+   *
+   * @throws {Error} like `DatagramSocket.open`.
+   */
+  async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
+    for (let attempt = 1;; attempt++) {
+      const socket = await DatagramSocket.open(udp, handler, this.#options.authenticator);
+      const isLastAttempt = udp.port !== 0 || attempt === MAX_PORTS;
+      if (await this.listen(socket.address) || isLastAttempt) return socket;
+      await socket.close();
+    }
+  }
+
+  /** Whether other members can watch this process. */
+  get isListening(): boolean {
+    return this.#server !== null;
+  }
+
+  /** Listens on TCP at this process's UDP address. Returns false if the port is taken. */
+  async listen(udp: Address): Promise<boolean> {
+    const serve = (connection: TcpConnection) => this.#serve(connection);
+    try {
+      this.#server = await TcpServer.listen(udp, serve, {
+        firstDeadlineMs: REQUEST_TIMEOUT_MS,
+        authenticator: this.#options.authenticator,
+      });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /**
+   * Identifies this process as `self` to its watchers, and watches the next few members after it.
+   *
+   * @param group A number that all members of the group share, and outsiders don't know.
+   */
+  watch(group: number, self: Member, members: readonly Member[]): void {
+    this.#self = { group, id: self.id };
+    for (const [connection, watch] of this.#watchers) this.#answer(connection, watch);
+    const at = members.findIndex((member) => isSameMember(member, self));
+    const { watchedCount = 3 } = this.#options;
+    const others = [...members.slice(at + 1), ...members.slice(0, Math.max(at, 0))];
+    const next = others.slice(0, watchedCount);
+    const before = this.#watched;
+    this.#watched = next.map((member) =>
+      before.find((connection) =>
+        connection.group === group && isSameMember(connection.member, member)
+      ) ??
+        new LivenessConnection(group, member, this.#options)
+    );
+    for (const connection of before) if (!this.#watched.includes(connection)) connection.close();
+  }
+
+  /** Stops watching others, and stops identifying as a member. */
+  unwatch(): void {
+    this.#self = null;
+    for (const connection of this.#watched) connection.close();
+    this.#watched = [];
+  }
+
+  /**
+   * Holds a watcher's connection open, and replies once this process is the member that it wants.
+   */
+  async hold(connection: TcpConnection, watch: Watch): Promise<void> {
+    if (watch.identity !== undefined && hasExited(watch.identity)) {
+      await connection.send({ type: "exited" } satisfies Exited);
+    }
+    this.#watchers.set(connection, watch);
+    this.#answer(connection, watch);
+    // Drain the input, or closing would send a reset.
+    while (await connection.receive() !== undefined);
+    this.#watchers.delete(connection);
+  }
+
+  async close(): Promise<void> {
+    this.unwatch();
+    await this.#server?.close();
+  }
+
+  #answer(connection: TcpConnection, { group, id }: Watch): void {
+    if (this.#self?.group !== group || this.#self.id !== id) return;
+    const identity = ownIdentity();
+    void connection.send({ type: "here", ...(identity && { identity }) } satisfies Here);
+  }
+
+  async #serve(connection: TcpConnection): Promise<void> {
+    const request = await connection.receive();
+    if (request === undefined) return;
+    const { answer } = this.#options;
+    const isWatch = (request as { readonly type?: unknown } | null)?.type === "watch";
+    try {
+      if (isWatch || answer === undefined) await this.hold(connection, decodeWatch(request));
+      else await connection.send(answer(request));
+    } catch (error) {
+      const { message: reason } = error as Error;
+      await connection.send({ type: "error", reason });
+      await connection.reject(reason);
+    }
+  }
+}
+
+/** The outgoing liveness connection to one member. */
+class LivenessConnection {
+  readonly #options: LivenessOptions;
+  readonly #closing = new AbortController();
+  /** The member's identity, if the local kernel has shown that process running. An equal scope isn't
+   * enough: virtual machines restored from one snapshot have the same boot ID. */
+  #localIdentity: ProcessIdentity | null = null;
+  /** The member's identity, on whichever machine it runs. */
+  #identity: ProcessIdentity | undefined;
+  /** Cancels polling the kernel; null while not polling. */
+  #polling: AbortController | null = null;
+
+  readonly group: number;
+  readonly member: Member;
+
+  constructor(group: number, member: Member, options: LivenessOptions) {
+    this.group = group;
+    this.member = member;
+    this.#options = options;
+    void this.#watch();
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#stopPolling();
+  }
+
+  async #watch(): Promise<void> {
+    const { signal } = this.#closing;
+    /** Whether the member confirmed its identity and then closed the connection. */
+    let hasClosed = false;
+    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+    while (!signal.aborted) {
+      const since = performance.now();
+      const end = await this.#connect();
+      if (signal.aborted) return;
+      if (end === "refused" && hasClosed) {
+        hasClosed = false;
+        this.#options.onSuspect(this.member);
+      }
+      if (end === "closed" || end === "broken") {
+        hasClosed = end === "closed";
+        backoff.reset();
+        const identity = this.#localIdentity;
+        if (identity !== null) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit(identity));
+        if (performance.now() - since > MAX_RETRY_MS) continue;
+      }
+      await pause(backoff.next(), signal);
+    }
+  }
+
+  /** Polls the kernel until the process has exited or answers on a new connection. */
+  async #pollForExit(identity: ProcessIdentity): Promise<void> {
+    const { signal } = this.#polling = new AbortController();
+    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+    while (!signal.aborted) {
+      if (hasExited(identity)) return this.#reportExit();
+      await pause(backoff.next(), signal);
+    }
+  }
+
+  #reportExit(): void {
+    this.close();
+    this.#options.onExit(this.member);
+  }
+
+  #stopPolling(): void {
+    this.#polling?.abort();
+    this.#polling = null;
+  }
+
+  /**
+   * Connects and waits for the connection to end. Returns `refused` if the port refused it,
+   * `closed` or `broken` if the member had confirmed its identity, and otherwise `unknown`.
+   */
+  async #connect(): Promise<"refused" | "closed" | "broken" | "unknown"> {
+    const { signal } = this.#closing;
+    const { group, member: { id, host, port } } = this;
+    let connection: TcpConnection;
+    try {
+      connection = await connectTcp("member", { host, port }, {
+        signal,
+        authenticator: this.#options.authenticator,
+      });
+    } catch (error) {
+      const { cause } = error as Error;
+      return cause instanceof Deno.errors.ConnectionRefused ? "refused" : "unknown";
+    }
+    const close = () => connection.close();
+    signal.addEventListener("abort", close);
+    try {
+      const known = this.#identity && { identity: this.#identity };
+      void connection.send({ type: "watch", group, id, ...known } satisfies Watch);
+      const answer = decodeHere(await connection.receive());
+      if (answer.type === "exited") {
+        if (known !== undefined) this.#reportExit();
+        return "unknown";
+      }
+      const identity = this.#identity = answer.identity;
+      this.#stopPolling();
+      const isLocal = identity !== undefined && processState(identity) === "running";
+      this.#localIdentity = isLocal ? identity : null;
+      while (await connection.receive() !== undefined);
+      return connection.isClosedByPeer ? "closed" : "broken";
+    } catch {
+      return "unknown";
+    } finally {
+      signal.removeEventListener("abort", close);
+      connection.close();
+    }
+  }
+}

@@ -1,0 +1,556 @@
+/** Runs a member of a named group on a real socket and a real clock. */
+
+import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/address.ts";
+import { fnv1a } from "../../base/fnv.ts";
+import type { Millis, Order } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
+import {
+  largerDatagramBytes,
+  loopbackDatagramBytes,
+  PATH_DATAGRAM_BYTES,
+} from "../../net/datagram_sizes.ts";
+import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
+import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { pause, waitAtMost } from "../../os/pause.ts";
+import { resolveHost } from "../../net/resolve.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
+import { LOCAL_LIMITS } from "../protocol/limits.ts";
+import { GroupNumbers } from "../protocol/discovery/group_numbers.ts";
+import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
+import type { NamedGroup } from "../protocol/discovery/named_group.ts";
+import type {
+  NamedGroupOptions,
+  NamedGroupOutbox,
+} from "../protocol/discovery/named_group_options.ts";
+import type { Contact, FormerMember, Presence } from "../protocol/discovery/named_group_events.ts";
+import type { GroupStats } from "../protocol/views/group_stats.ts";
+import type { Member, View } from "../protocol/views/view.ts";
+import type { ViewMessage } from "../protocol/views/view_messages.ts";
+import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
+import { encodeViewMessage, MAX_MEMBER_HOST } from "../wire/view_messages.ts";
+import { DeathNotices } from "./death_notices.ts";
+import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
+import { LivenessMonitor } from "./liveness.ts";
+import { type Retry, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
+import {
+  type AddressOptions,
+  advertisedAddress,
+  type GroupSource,
+  isAddressForwarded,
+  isBound,
+  type ListedMember,
+  listenAddress,
+} from "./member_address.ts";
+import { answerRequest } from "./member_server.ts";
+import { type GroupList, GroupRegistration } from "./group_registration.ts";
+
+export type { FormerMember, GroupSource, ListedMember, Presence };
+
+/** The timeout for a graceful leave, not counting a state transfer that the member must finish. */
+const LEAVE_TIMEOUT_MS: Millis = 60_000;
+
+/** How often a leaving member checks whether a state transfer is in progress. */
+const LEAVE_CHECK_MS: Millis = 1000;
+
+/** How often a joiner with `replace` checks whether it is waiting for its predecessor. */
+const REPLACE_EVERY_MS: Millis = 250;
+
+/**
+ * The number of members that a strict member watches. The last survivor on a machine can only
+ * continue with proof about all the others.
+ */
+const STRICT_WATCH_COUNT = 15;
+
+/** The group options that the host supplies. */
+export type GroupContext = Pick<
+  NamedGroupOptions,
+  "self" | "kind" | "list" | "fragmentBytes" | "random" | "paths" | "terms" | "isAddressForwarded"
+>;
+
+export interface NamedGroupHostOptions<Group extends NamedGroup> extends AddressOptions {
+  /**
+   * The group's name, which distinguishes it from other groups at the same manager or with the same
+   * members.
+   */
+  readonly title?: string | undefined;
+  readonly order: Order;
+  /** Settings that all members must share. Processes with different terms can't form a group. */
+  readonly terms?: readonly string[];
+  /** The emulated link to each other member. */
+  readonly link?: Partial<LinkSpec> | undefined;
+  /**
+   * Whether all members support datagrams above the default size.
+   *
+   * @default {false}
+   */
+  readonly largerDatagrams?: boolean;
+  readonly makeGroup: (context: GroupContext, outbox: NamedGroupOutbox, now: Millis) => Group;
+  /**
+   * Whether the member must accept liveness connections, and watches more members itself.
+   *
+   * @default {false}
+   */
+  readonly isStrict?: boolean;
+  /** Whether to declare an unreachable process of the same name dead, instead of waiting for it.
+   *
+   * @default {false} */
+  readonly replace?: boolean | undefined;
+  /** Aborts {@linkcode NamedGroupHost.open} while it waits for the manager. */
+  readonly signal?: AbortSignal | undefined;
+  /** Returns the member's position in the group's message sequence, for `member status`. */
+  readonly positionOf?: (group: Group) => number;
+  /** Called once the socket is bound. */
+  readonly onListening?: (address: Address) => void;
+  readonly onWarning: (reason: string) => void;
+  /** Called once this process starts to request admission. */
+  readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
+  /** Called when another process that was waiting to join starts the group with an empty state. */
+  readonly onFellowBootstrap?: () => void;
+  /** Called at the end of each turn. */
+  readonly onTurn?: (group: Group) => void;
+  /**
+   * Offered each datagram first, for legacy protocols. Returns true if it consumed the datagram.
+   */
+  readonly receiveOther?: (bytes: Uint8Array) => boolean;
+}
+
+export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler {
+  readonly #options: NamedGroupHostOptions<Group>;
+  readonly #left = Promise.withResolvers<void>();
+  #socket!: DatagramSocket;
+  #sender!: EmulatedSender;
+  #network!: GroupNetwork;
+  #group: Group | null = null;
+  /** The latest view. */
+  #view: View | null = null;
+  readonly #liveness: LivenessMonitor;
+  #registration: GroupRegistration | null = null;
+  readonly #timer = new WakeUpTimer(() => this.endTurn());
+  readonly #id = randomId();
+  /** The hash of the title and the terms. */
+  readonly #terms: number;
+  /** The other possible members of the group. */
+  #contacts: readonly Contact[] = [];
+  readonly #notices: DeathNotices;
+  #routes!: MemberRoutes;
+  /** The source of the datagram that is being handled. */
+  #source!: Deno.NetAddr;
+  #replacing: Promise<void> | undefined;
+  readonly #closing = new AbortController();
+  #closed: Promise<void> | undefined;
+  #hasGroupExisted = false;
+  /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
+  readonly #fellowJoiners = new Set<number>();
+  /** The ID of the fellow joiner that started the group; 0 if none did. */
+  #founder = 0;
+
+  /**
+   * Opens the socket, registers with the manager if there is one, and starts the member.
+   *
+   * @throws {Error} with a one-line message that names the address, if that fails.
+   * @throws {RangeError} if the name isn't in the static group.
+   */
+  static async open<Group extends NamedGroup>(
+    options: NamedGroupHostOptions<Group>,
+  ): Promise<NamedGroupHost<Group>> {
+    const host = new NamedGroupHost(options);
+    const address = await listenAddress(options, host.#retry);
+    host.#socket = await host.#liveness.open(address, host);
+    try {
+      if (options.isStrict && !host.#liveness.isListening) {
+        const where = formatAddress(host.address);
+        throw new Error(
+          `Another program listens at ${where} on TCP, where members look for this one`,
+        );
+      }
+      await host.#start();
+    } catch (error) {
+      await host.close();
+      throw error;
+    }
+    return host;
+  }
+
+  private constructor(options: NamedGroupHostOptions<Group>) {
+    this.#options = options;
+    const { authenticator, isStrict: requiresLiveness } = options;
+    this.#terms = hashNames(prefixedTerms(options));
+    this.#notices = new DeathNotices({
+      terms: this.#terms,
+      authenticator,
+      signal: this.#closing.signal,
+    });
+    this.#liveness = new LivenessMonitor({
+      onSuspect: (member) => this.act((group) => group.suspect(member)),
+      onExit: (member) => this.act((group) => group.markDead(member)),
+      answer: (request) => this.#answer(request),
+      authenticator,
+      ...(requiresLiveness && { watchedCount: STRICT_WATCH_COUNT }),
+    });
+  }
+
+  /** The bound UDP address. */
+  get address(): Address {
+    return this.#socket.address;
+  }
+
+  /** The protocol state. Use {@linkcode act} to change it. */
+  get group(): Readonly<Group> {
+    return this.#group!;
+  }
+
+  /** The number of malformed datagrams received. */
+  get malformed(): number {
+    return this.#network.malformed;
+  }
+
+  /** Whether this group is known to have run before this process joined or bootstrapped it. */
+  get hasGroupExisted(): boolean {
+    return this.#hasGroupExisted;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== undefined;
+  }
+
+  /** The current members in join order, followed by known non-members. */
+  get who(): readonly Presence[] {
+    const presences = this.#group?.presences(performance.now()) ?? [];
+    return presences.map(({ path, ...presence }) =>
+      path === undefined ? presence : { ...presence, path: this.#network.withDatagramSize(path) }
+    );
+  }
+
+  get stats(): GroupStats & GroupTraffic {
+    return { ...this.#group!.stats, ...this.#socket.counts, malformed: this.malformed };
+  }
+
+  /** Applies an action to the group, and schedules a turn to process its effects. */
+  act<Result>(action: (group: Group) => Result): Result {
+    const result = action(this.#group!);
+    this.#socket.scheduleTurn();
+    return result;
+  }
+
+  /** Sends a datagram outside the group protocol. */
+  send(to: Address, datagram: Uint8Array): void {
+    this.#sender.send(to, datagram);
+  }
+
+  /** Counts a malformed datagram. */
+  countMalformed(): void {
+    this.#network.malformed++;
+  }
+
+  /**
+   * Leaves gracefully. Resolves when the others can continue without this member, or after a
+   * timeout; the group's `leaveFailure` then describes any loss. A joiner's state transfer may take
+   * as long as it needs. The sockets stay open until {@linkcode close}.
+   */
+  async leave(): Promise<void> {
+    const group = this.#group;
+    if (this.#closed !== undefined || group === null) return;
+    this.act(() => group.leave());
+    let isGone = false;
+    // The final messages may still be queued in the link emulator; without them the others would
+    // wait for a timeout.
+    const gone = this.#left.promise.then(() => this.#sender.drained()).then(() => isGone = true);
+    let deadline = performance.now() + LEAVE_TIMEOUT_MS;
+    while (!isGone && performance.now() < deadline) {
+      await waitAtMost(LEAVE_CHECK_MS, gone);
+      if (group.isHandingOver) deadline = performance.now() + LEAVE_TIMEOUT_MS;
+    }
+    if (!group.left) group.abandon();
+  }
+
+  /** Closes the member without a graceful leave. */
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
+  }
+
+  // --- DatagramHandler
+
+  receive(bytes: Uint8Array, from: Deno.NetAddr): void {
+    // The others send larger datagrams only after a probe of that size is answered. Don't answer
+    // the small probes that this process sends to itself: the resulting pacing slows members on a
+    // busy machine.
+    const isLarge = bytes.length > this.#socket.payloadCapacity(PATH_DATAGRAM_BYTES);
+    const answer = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
+    if (answer !== null) return this.#socket.send(answer, from);
+    if (this.#group === null || this.#options.receiveOther?.(bytes)) return;
+    this.#source = from;
+    this.#network.receive(bytes, this.#group, performance.now());
+  }
+
+  endTurn(): void {
+    const group = this.#group;
+    if (group === null || this.#closed !== undefined) return;
+    const now = performance.now();
+    group.tick(now);
+    if (group.left) this.#left.resolve();
+    this.#watch(group);
+    this.#options.onTurn?.(group);
+    this.#schedule(group.deadline);
+  }
+
+  /**
+   * The retry options for a manager that is down. A chat doesn't retry, because its user prefers an
+   * immediate error.
+   */
+  get #retry(): Retry | undefined {
+    const { title, signal, onWarning } = this.#options;
+    return title === undefined ? undefined : signal && { signal, onWarning };
+  }
+
+  async #start(): Promise<void> {
+    const { group: source, name, link, onListening, replace } = this.#options;
+    this.#sender = new EmulatedSender(this.#socket, link ?? {}, this.#id);
+    onListening?.(this.address);
+    if (source.kind === "manager") await this.#register(source.manager);
+    else {
+      const contacts = source.members.map(({ name, address }) => ({ name, ...address }));
+      const self = {
+        name,
+        ...advertisedAddress(this.#options, this.address),
+        id: this.#id,
+        incarnation: 0,
+      };
+      const list = { contacts, isComplete: true, hasExisted: false, dead: [] };
+      await this.#join(self, "static", list, isAddressForwarded(this.#options, this.address));
+    }
+    if (replace) this.#replacing = this.#replacePredecessor();
+  }
+
+  /** Registers, and takes this member's public address from the list. */
+  async #register(manager: Address): Promise<void> {
+    const { name, title, authenticator, signal, onWarning } = this.#options;
+    const id = this.#id;
+    const isForwarded = isAddressForwarded(this.#options, this.address);
+    const registration = await GroupRegistration.open({
+      manager,
+      authenticator,
+      name,
+      title,
+      id,
+      udp: advertisedAddress(this.#options, this.address),
+      isAddressForwarded: isForwarded,
+      controlHost: this.address.host,
+      signal,
+      onWarning,
+    });
+    this.#registration = registration;
+    const list = await retryWhileUnavailable(() => registration.read(), this.#retry);
+    const own = list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
+      this.address;
+    const host = own.host.length <= MAX_MEMBER_HOST ? own.host : await resolveHost(own.host);
+    const self = { name, host, port: own.port, id, incarnation: 0 };
+    // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
+    await this.#join(self, "open", list, isForwarded || !isBound(own, this.address));
+    const group = this.#group!;
+    registration.watch(
+      () => group.isSeeking,
+      (list) => this.#applyList(list),
+      () => group.members[0]?.id === id,
+    );
+  }
+
+  async #join(
+    self: Member,
+    kind: "static" | "open",
+    list: GroupList,
+    isAddressForwarded: boolean,
+  ): Promise<void> {
+    const { order, authenticator, largerDatagrams = false, link, makeGroup } = this.#options;
+    const { contacts } = list;
+    const listed = kind === "static" ? contacts : [];
+    const routes = new MemberRoutes(listed);
+    // Only processes on this machine reach a loopback address.
+    const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
+    const roomIn = (bytes: number) => this.#socket.payloadCapacity(bytes);
+    const datagramBytes = roomIn(
+      isLocal
+        ? await loopbackDatagramBytes((authenticator?.seal ?? null) !== null)
+        : PATH_DATAGRAM_BYTES,
+    );
+    const larger = largerDatagrams && !isLocal ? largerDatagramBytes(self.host).map(roomIn) : [];
+    const listHash = hashMemberList([
+      ...listed.map(({ name }) => name),
+      ...prefixedTerms(this.#options),
+    ]);
+    const network = new GroupNetwork({
+      order,
+      maxDatagramBytes: datagramBytes,
+      send: (to, datagram, isForAll) => {
+        this.#sender.send(routes.addressOf(to), datagram, isForAll);
+      },
+      accepts: (_from, message) => {
+        if (message !== null) this.#observe(message, listHash);
+        return true;
+      },
+    });
+    this.#network = network;
+    this.#routes = routes;
+    const context: GroupContext = {
+      self,
+      kind,
+      list: listHash,
+      terms: this.#terms,
+      isAddressForwarded,
+      fragmentBytes: network.fragmentBytes,
+      random: new Random([self.id, randomId()]),
+      paths: {
+        datagramBytes,
+        largerDatagrams: larger,
+        ...(isLocal ? { isLocal, limits: LOCAL_LIMITS } : {}),
+      },
+    };
+    this.#group = makeGroup(context, {
+      open: (...channel) => network.open(...channel),
+      close: (run) => network.close(run),
+      sendViewMessage: (to, message) => this.#sendViewMessage(to, message),
+    }, performance.now());
+    this.#applyList(list);
+    this.#options.onStart?.(contacts, this);
+  }
+
+  /**
+   * Passes the list of possible members to the group, and forwards the proofs of death that came
+   * with it.
+   */
+  #applyList({ contacts, isComplete, hasExisted, dead }: GroupList): void {
+    const { name } = this.#options;
+    this.#hasGroupExisted ||= hasExisted;
+    this.#contacts = contacts.filter((contact) => contact.name !== name);
+    this.act((group) => {
+      for (const contact of dead) group.confirmDead(contact);
+      group.setContacts(contacts, isComplete);
+      // A running group needs no proof.
+      if (group.status(performance.now()).state === "member") return;
+      this.#notices.sendProofs(dead, this.#contacts);
+    });
+  }
+
+  /** Declares the earlier process of this name dead, whenever this one has to wait for it. */
+  async #replacePredecessor(): Promise<void> {
+    const { name } = this.#options;
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      const { state, reason, waitingFor } = this.#group!.status(performance.now());
+      const isBlocked = reason === "name-conflict" || reason === "outdated" ||
+        waitingFor.includes(name);
+      if (state === "joining" && isBlocked) {
+        this.act((group) => group.remove(name, performance.now()));
+        this.#notices.sendRemoval(name, this.#contacts);
+        // The registration reports a manager that is down, and the next iteration retries.
+        await this.#registration?.forget(name).catch(() => {});
+      }
+      await pause(REPLACE_EVERY_MS, signal);
+    }
+  }
+
+  /** Handles a request at the TCP port. */
+  #answer(request: unknown): MemberReply {
+    const { name, title = null, positionOf } = this.#options;
+    const group = this.#group;
+    const position = group === null ? null : positionOf?.(group) ?? null;
+    const facts = { name, id: this.#id, title, terms: this.#terms, position };
+    const reply = answerRequest(decodeMemberRequest(request), facts, group, performance.now());
+    if (group !== null) this.#socket.scheduleTurn();
+    return reply;
+  }
+
+  /**
+   * Inspects a view message before the group handles it, to learn routes and whether the group
+   * existed before.
+   */
+  #observe(message: ViewMessage, list: number): void {
+    const { group, body } = message;
+    const { hostname, port } = this.#source;
+    this.#routes.recordSource(message, { host: unmapHost(hostname), port }, this.#view);
+    const isWaiting = this.#view === null && this.#fellowJoiners.size < MAX_GROUP_SIZE;
+    if (body.type === "join" && isWaiting) this.#fellowJoiners.add(message.from.id);
+    const isOurGroup = body.type === "terms"
+      ? body.terms === this.#terms
+      : body.type === "inside" && new GroupNumbers(list).includes(group);
+    if (!isOurGroup || !("members" in body)) return;
+    const isLoneFounder = message.view === 1 && body.members.length === 1;
+    if (isLoneFounder && this.#fellowJoiners.delete(message.from.id)) {
+      this.#options.onFellowBootstrap?.();
+      this.#founder = message.from.id;
+    }
+    if (message.from.id === this.#founder && message.view <= 1) return; // The founder may still refuse to start.
+    this.#hasGroupExisted ||= body.members.every(({ id }) => id !== this.#id);
+  }
+
+  #sendViewMessage(to: Member, message: ViewMessage): void {
+    this.#network.sendViewMessage(to, message);
+    const copy = this.#routes.extraCopy(message, to, this.#view);
+    if (copy !== null) this.#sender.send(copy.address, encodeViewMessage(copy.message));
+  }
+
+  /** Reports a new view to the manager, and opens liveness connections to its members. */
+  #watch({ view, self }: NamedGroup): void {
+    if (view === this.#view) return;
+    this.#hasGroupExisted ||= view === null;
+    this.#view = view;
+    this.#registration?.report(view);
+    if (view === null) return this.#liveness.unwatch();
+    const members = view.members.map((member) => {
+      const { host, port } = this.#routes.addressOf(member);
+      return { ...member, host, port };
+    });
+    this.#liveness.watch(view.group, self, members);
+  }
+
+  #schedule(at: Millis): void {
+    const now = performance.now();
+    if (at <= now) this.#socket.scheduleTurn();
+    else this.#timer.set(at, now);
+  }
+
+  async #close(): Promise<void> {
+    this.#timer.stop();
+    this.#closing.abort();
+    this.#left.resolve();
+    this.#group?.abandon();
+    this.#sender?.close();
+    await Promise.all([
+      this.#registration?.close(),
+      this.#liveness.close(),
+      this.#notices.settled(),
+      this.#replacing,
+    ]);
+    await this.#socket.close();
+  }
+}
+
+/**
+ * Returns the title and the terms with a slash prefix, so that they can't collide with a member's
+ * name.
+ */
+function prefixedTerms(
+  { title, terms = [] }: Pick<NamedGroupHostOptions<NamedGroup>, "title" | "terms">,
+): string[] {
+  return [title ?? [], ...terms].flat().map((word) => `/${word}`);
+}
+
+/**
+ * Hashes a member list to 24 bits, regardless of order. Addresses are excluded, because each
+ * member's file may write them differently.
+ */
+function hashMemberList(names: readonly string[]): number {
+  return (hashNames(names) >>> 8) || 1;
+}
+
+/** Returns a nonzero FNV-1a hash of the sorted names. */
+export function hashNames(names: readonly string[]): number {
+  return fnv1a(new TextEncoder().encode(names.toSorted().join("\0"))) || 1;
+}
+
+/** Returns a random ID from 1 to 2^32 - 1. */
+function randomId(): number {
+  return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;
+}

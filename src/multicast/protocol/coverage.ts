@@ -1,0 +1,73 @@
+/** Coverage points that simulation campaigns of ordered multicast must reach. */
+
+import { CoveragePoint } from "../../base/coverage.ts";
+import type { Order } from "../../base/process.ts";
+
+/** Points in the transport, which all orders use. */
+export const TRANSPORT_COVERAGE = {
+  // Loss recovery.
+  nackSent: new CoveragePoint("a receiver requested missing segments"),
+  nackRepeated: new CoveragePoint("a receiver repeated a request, because the repair was lost too"),
+  nackSpurious: new CoveragePoint("a requested segment had only been reordered"),
+  repairedTwice: new CoveragePoint("a retransmission was followed by a second copy"),
+  gapsLeftOver: new CoveragePoint("more gaps were open than fit into one request"),
+  resentOnTimeout: new CoveragePoint("a sender retransmitted after a timeout"),
+  maxTimeoutReached: new CoveragePoint("the retransmission timeout reached its maximum"),
+  probed: new CoveragePoint("a process probed for an acknowledgement that it needed"),
+  backoffReset: new CoveragePoint(
+    "an acknowledgement arrived after many timeouts, and reset the backoff",
+  ),
+  // Round-trip estimation.
+  estimateRestarted: new CoveragePoint("a round trip was so short that the estimate was reset"),
+  estimateRemeasured: new CoveragePoint(
+    "an acknowledgement was so late that the round trip was measured again",
+  ),
+  // Congestion control.
+  windowShrunk: new CoveragePoint("a loss made the window smaller"),
+  windowGrew: new CoveragePoint("the window grew beyond its share"),
+  // The handshake.
+  helloRepeated: new CoveragePoint("a hello was repeated"),
+  dataAsHello: new CoveragePoint("data came from a process whose hello was lost"),
+} as const satisfies Readonly<Record<string, CoveragePoint>>;
+
+/** Limits of a receiver's buffers. */
+export const BUFFER_COVERAGE = {
+  beyondAhead: new CoveragePoint("a segment was too far ahead to be buffered"),
+  noRoom: new CoveragePoint("a receiver's buffer was full, and the sender had to wait"),
+  resumed: new CoveragePoint("a full receiver resumed"),
+} as const satisfies Readonly<Record<string, CoveragePoint>>;
+
+/** Points in the individual orders. */
+export const ORDER_COVERAGE = {
+  causal: {
+    clockSplit: new CoveragePoint("a vector clock took several segments"),
+    waitedForCause: new CoveragePoint("a message waited for a causal predecessor"),
+  },
+  sequencer: {
+    waitedForMessage: new CoveragePoint("a position from the sequencer arrived before its message"),
+  },
+  lamport: {
+    waitedForStability: new CoveragePoint("the next message waited until it was stable"),
+  },
+  none: {
+    tooOld: new CoveragePoint("a message arrived so late that it was dropped as a duplicate"),
+    evicted: new CoveragePoint("an incomplete message was evicted by later ones"),
+  },
+  fifo: {},
+} as const satisfies Readonly<Record<string, Readonly<Record<string, CoveragePoint>>>>;
+
+/**
+ * Returns the points that a campaign of this order must reach. With `none`, only stop markers use
+ * the reliable transport, and in FIFO order nothing is held back.
+ */
+export function requiredCoverage(order: Order): CoveragePoint[] {
+  const { windowShrunk, ...always } = TRANSPORT_COVERAGE;
+  return [
+    ...Object.values(always),
+    ...(order === "none" ? [] : [windowShrunk, BUFFER_COVERAGE.beyondAhead]),
+    ...(order === "none" || order === "fifo"
+      ? []
+      : [BUFFER_COVERAGE.noRoom, BUFFER_COVERAGE.resumed]),
+    ...Object.values(ORDER_COVERAGE[order]),
+  ];
+}

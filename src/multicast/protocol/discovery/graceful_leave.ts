@@ -1,0 +1,83 @@
+/** The graceful leave: when a leaving member may exit, and what is lost if it exits too early. */
+
+import type { Millis } from "../../../base/process.ts";
+
+/** How long a leave may be stuck on members that are possibly dead. */
+const LEAVE_TIMEOUT_MS: Millis = 5000;
+
+export interface LeaveConditions {
+  /** Whether all of this member's messages have been delivered. */
+  readonly isDone: boolean;
+  /** Whether no other member can receive the leave request. */
+  readonly isAlone: boolean;
+  /** Whether a joiner is receiving the state from this member. The transfer has no time limit. */
+  readonly isProviding: boolean;
+}
+
+export class GracefulLeave {
+  #hasStarted = false;
+  /** Whether the leave request has been sent. */
+  #isRequested = false;
+  #stuckSince: Millis = Infinity;
+
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
+  start(): void {
+    this.#hasStarted = true;
+  }
+
+  /**
+   * Decides the next step. The leave request is sent once no message can be lost by it. If the
+   * request or the messages don't get through, the member eventually abandons the group.
+   */
+  decide(
+    { isDone, isAlone, isProviding }: LeaveConditions,
+    now: Millis,
+  ): "wait" | "request-leave" | "abandon" {
+    this.#isRequested ||= isDone;
+    const isStuck = (this.#isRequested || isAlone) && !isProviding;
+    this.#stuckSince = isStuck ? Math.min(this.#stuckSince, now) : Infinity;
+    if (now - this.#stuckSince >= LEAVE_TIMEOUT_MS) return "abandon";
+    return this.#isRequested ? "request-leave" : "wait";
+  }
+}
+
+/** What may be lost when a process exits. */
+export interface Losses {
+  /** The number of its messages that haven't been delivered. */
+  readonly undelivered: number;
+  /** Whether it has delivered messages of its own that the others may be missing. */
+  readonly hasUnconfirmed: boolean;
+  /**
+   * Whether a second group of the same name continues, possibly without the messages delivered
+   * here.
+   */
+  readonly isUnmerged: boolean;
+  /** The joiners that were waiting for the state, of which it has the only copy. */
+  readonly joiners: readonly string[];
+  /** The members that didn't confirm that they keep the state. */
+  readonly unreachable: readonly string[];
+}
+
+/** Describes in one line why a leave failed. Returns null if nothing was lost. */
+export function describeLosses(losses: Losses): string | null {
+  const { undelivered, hasUnconfirmed, isUnmerged, joiners, unreachable } = losses;
+  const parts: string[] = [];
+  if (undelivered > 0) {
+    const messages = undelivered === 1 ? "message was" : `${undelivered} messages were`;
+    parts.push(`its last ${messages} not delivered, and may be lost`);
+  } else if (hasUnconfirmed) parts.push("the other members may lack its last messages");
+  if (isUnmerged) {
+    parts.push("a second group of this name goes on, and may lack the messages of this one");
+  }
+  if (joiners.length > 0) {
+    parts.push(
+      `the group's state is lost, because ${joiners.join(", ")} didn't receive it in time`,
+    );
+  } else if (unreachable.length > 0) {
+    parts.push(`it may have the only copy of the state: ${unreachable.join(", ")} didn't answer`);
+  }
+  return parts.length === 0 ? null : `this member couldn't leave cleanly: ${parts.join("; ")}`;
+}

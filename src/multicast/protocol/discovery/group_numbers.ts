@@ -1,0 +1,60 @@
+/**
+ * Group numbers. The high 24 bits identify the list of members, so that only processes with the
+ * same list share a group. A group keeps its number when its members file changes, so a joiner may
+ * adopt another list.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
+
+const GROUPS_PER_LIST = 2 ** 24;
+
+/** An adopted list is dropped once it hasn't been confirmed for this long. */
+const ADOPTION_TTL_MS: Millis = 2000;
+
+export class GroupNumbers {
+  readonly #own: number;
+  #list: number;
+  #confirmedAt: Millis = -Infinity;
+
+  /** @param list 1 to 2^24 - 1. */
+  constructor(list: number) {
+    this.#own = this.#list = list;
+  }
+
+  /** Whether this number is the wildcard for any group of its list. */
+  static isAny(group: number): boolean {
+    return group % GROUPS_PER_LIST === 0;
+  }
+
+  /** The wildcard for any group of the current list. */
+  get any(): number {
+    return this.#list * GROUPS_PER_LIST;
+  }
+
+  /** Whether the group belongs to the current list. */
+  includes(group: number): boolean {
+    return Math.floor(group / GROUPS_PER_LIST) === this.#list;
+  }
+
+  /** Switches to this group's list. */
+  adopt(group: number, now: Millis): void {
+    this.confirm(now);
+    this.#list = Math.floor(group / GROUPS_PER_LIST);
+  }
+
+  /** Records that a process with the group's state uses the current list. */
+  confirm(now: Millis): void {
+    this.#confirmedAt = now;
+  }
+
+  /** Returns to the process's own list if the adopted one isn't confirmed any more. */
+  expire(now: Millis): void {
+    if (now - this.#confirmedAt >= ADOPTION_TTL_MS) this.#list = this.#own;
+  }
+
+  /** Returns a random number for a new group. */
+  draw(random: Random): number {
+    return this.any + 1 + random.below(GROUPS_PER_LIST - 1);
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Chooses the address at which to reach another process of a named group.
+ *
+ * Each site may spell the addresses in its members file differently, so a process's own file
+ * decides. Processes that it doesn't list are reached at their advertised addresses. The source
+ * addresses of datagrams override the file in three cases:
+ *
+ * - A joiner that sends from exactly the address that it advertises has moved there, and the file
+ *   is stale.
+ * - A member that doesn't answer a joiner at its listed address is also asked at its advertised
+ *   one. If it answers from there, it hasn't moved to the listed address yet.
+ * - A host name may resolve to a process's predecessor, or to nothing. A copy of each answer goes
+ *   to the source address, so that a joiner learns why it waits, and a second group learns of the
+ *   first.
+ */
+
+import type { Address } from "../../../base/address.ts";
+import { hasSameAddress, isIpAddress, type Member, type View } from "../views/view.ts";
+import { isForwarded, type ViewMessage } from "../views/view_messages.ts";
+import type { Contact } from "./named_group_events.ts";
+
+/** The maximum number of remembered sources outside the view. The oldest are dropped. */
+const MAX_SOURCES = 100;
+
+/** A member is also asked at its advertised address after this many unanswered requests: about a second. */
+const UNANSWERED_JOINS = 6;
+
+/** The source of a process's latest join request or group announcement. */
+interface Source {
+  readonly address: Address;
+  readonly isJoiner: boolean;
+  /** Whether this is the address that the process advertises and has bound itself. */
+  readonly isAdvertised: boolean;
+}
+
+export class MemberRoutes {
+  readonly #listed: ReadonlyMap<string, Address>;
+  /** By ID, oldest first. */
+  readonly #sources = new Map<number, Source>();
+
+  /** The number of join requests that each member has left unanswered, by ID. */
+  readonly #unanswered = new Map<number, number>();
+
+  /** @param listed The members file; empty with a manager. */
+  constructor(listed: readonly Contact[]) {
+    this.#listed = new Map(listed.map((contact) => [contact.name, contact]));
+  }
+
+  addressOf(member: Member): Address {
+    const listed = this.#listed.get(member.name);
+    return listed === undefined || this.#sources.get(member.id)?.isAdvertised ? member : listed;
+  }
+
+  /** Records the source address of a message. */
+  recordSource(
+    { from, view: number, body }: ViewMessage,
+    address: Address,
+    view: View | null,
+  ): void {
+    const isJoiner = body.type === "join";
+    const isFound = body.type === "inside" && hasSameAddress(address, from) &&
+      (this.#unanswered.get(from.id) ?? 0) > UNANSWERED_JOINS;
+    if (!isJoiner && !isFound && !(body.type === "inside" && number === 0)) return;
+    const isAdvertised = isJoiner
+      ? hasSameAddress(address, from) && !isForwarded(from, body.heard)
+      : isFound || (this.#sources.get(from.id)?.isAdvertised ?? false);
+    this.#sources.delete(from.id);
+    this.#sources.set(from.id, { address, isJoiner, isAdvertised });
+    const outsiders = [...this.#sources.keys()].filter((id) => !isInView(id, view));
+    for (const id of outsiders.slice(0, -MAX_SOURCES)) this.#sources.delete(id);
+  }
+
+  /**
+   * Returns a copy of the message to send to a second address of its receiver, or null if none is
+   * needed.
+   */
+  extraCopy(
+    message: ViewMessage,
+    to: Member,
+    view: View | null,
+  ): { readonly message: ViewMessage; readonly address: Address } | null {
+    if (message.body.type === "join") {
+      return this.#isSilentAtListed(to, message.body.heard) ? { message, address: to } : null;
+    }
+    const source = this.#sources.get(to.id);
+    if (message.body.type !== "inside" || source === undefined) return null;
+    if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
+    // View 0 doesn't count as an answer, so a joiner isn't admitted while frames wouldn't reach it.
+    return {
+      message: source.isJoiner ? { ...message, view: 0 } : message,
+      address: source.address,
+    };
+  }
+
+  /**
+   * Counts a join request, and returns whether the member has ignored too many at its listed
+   * address.
+   */
+  #isSilentAtListed(member: Member, heard: readonly number[]): boolean {
+    if (heard.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
+      this.#unanswered.delete(member.id);
+      return false;
+    }
+    if (this.#unanswered.size > MAX_SOURCES) this.#unanswered.clear();
+    const count = (this.#unanswered.get(member.id) ?? 0) + 1;
+    this.#unanswered.set(member.id, count);
+    return count > UNANSWERED_JOINS;
+  }
+}
+
+function isInView(id: number, view: View | null): boolean {
+  return view?.members.some((member) => member.id === id) ?? false;
+}

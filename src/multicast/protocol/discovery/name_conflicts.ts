@@ -1,0 +1,54 @@
+/**
+ * Name conflicts: detects a joiner that uses a member's name, and decides when the name counts as
+ * taken.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
+import { Streaks } from "./streaks.ts";
+
+/**
+ * A name is taken if its holder is still a member after another process has requested it for this
+ * long.
+ */
+const TAKEN_AFTER_MS: Millis = 3000;
+
+/** The conflicts that one process sees, as a member or as the joiner. */
+export class NameConflicts {
+  readonly #isStrict: boolean;
+  /** By the joiner's ID. */
+  readonly #streaks = new Streaks();
+
+  /** @param isStrict True for a program group, false for a chat. */
+  constructor(isStrict: boolean) {
+    this.#isStrict = isStrict;
+  }
+
+  /**
+   * Returns the member that holds the joiner's name, unless the joiner's address shows that this
+   * member is dead.
+   */
+  holder(joiner: Member, isForwarded: boolean, members: readonly Member[]): Member | undefined {
+    const isReplaced = (member: Member) =>
+      this.#isStrict ? hasTakenPort(joiner, isForwarded, member) : hasSameAddress(joiner, member);
+    return members.find((member) =>
+      member.name === joiner.name && member.id !== joiner.id && !isReplaced(member)
+    );
+  }
+
+  /**
+   * Records that a member has rejected a joiner, and returns whether the name is taken.
+   *
+   * In a program group only the holder's own rejection counts, because a dead member stays in a
+   * view that has no quorum.
+   */
+  recordRejection(joiner: Member, holder: Member, by: Member, now: Millis): boolean {
+    if (this.#isStrict && by.id !== holder.id) return false;
+    return this.#streaks.observe(joiner.id, now) >= TAKEN_AFTER_MS;
+  }
+
+  /** Records that the joiner's name is free. */
+  clear(joiner: Member): void {
+    this.#streaks.end(joiner.id);
+  }
+}

@@ -1,0 +1,454 @@
+/**
+ * A group that is identified by its name or its members file. It forms automatically once its
+ * members are running, and processes that start or restart later find it. `chat` and `member` are
+ * built on it.
+ *
+ * It runs on a {@linkcode ViewSyncGroup}, which {@linkcode GroupDiscovery} selects and may replace.
+ *
+ * Methods by role:
+ *
+ * - input: `receive`, `receiveFrame`, and `suspect`, `markDead` and `confirmDead` for crashes;
+ * - commands: `setContacts`, `multicast`, `remove`, `leave` and `abandon`;
+ * - time: `tick` does the work that is due, and `deadline` says when to call it next;
+ * - getters: `left`, `presences`, `view`, `inFlight`, `unseen`, `stats`, `isSeeking`.
+ *
+ * The host calls `tick` at the end of each event loop turn in which it called any other method.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Frame } from "../frame.ts";
+import { SendQueue } from "../send_queue.ts";
+import { EMPTY_GROUP_STATS, type GroupStats } from "../views/group_stats.ts";
+import type { ViewSyncEvent, ViewSyncGroup } from "../views/view_sync_group.ts";
+import type { Member, View } from "../views/view.ts";
+import type { ViewMessage } from "../views/view_messages.ts";
+import type { Application } from "./application.ts";
+import { Roster } from "./roster.ts";
+import { describeLosses, GracefulLeave } from "./graceful_leave.ts";
+import { GroupDiscovery } from "./group_discovery.ts";
+import type { GroupStatus, Removal } from "./group_status.ts";
+import type { Contact, Presence } from "./named_group_events.ts";
+import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
+import { EventNotifier } from "./event_notifier.ts";
+
+/** How often to check the timeouts of discovery and leaving, while any of them is running. */
+const POLL_INTERVAL_MS: Millis = 100;
+
+/**
+ * Other processes are found within this time, even after a manager restart, since they soon
+ * register again.
+ */
+const DISCOVERY_TIMEOUT_MS: Millis = 5000;
+
+export class NamedGroup {
+  readonly #options: NamedGroupOptions;
+  readonly #application: Application;
+  readonly #discovery: GroupDiscovery;
+  readonly #notifier: EventNotifier;
+  readonly #queue = new SendQueue();
+  /** The number of own messages that another member is known to have. */
+  #sharedCount = 0;
+  readonly #roster = new Roster();
+  #pollAt: Millis = -Infinity;
+  readonly #startedAt: Millis;
+  #tickedAt: Millis = -Infinity;
+  readonly #gracefulLeave = new GracefulLeave();
+  #isAbandoned = false;
+  /**
+   * Describes how this process's history conflicts with its group's. If set, the process is
+   * leaving.
+   */
+  #conflict: string | null = null;
+  /**
+   * The members that have joined since this process started to leave, and may not have the state
+   * yet.
+   */
+  #stateReceivers: readonly string[] = [];
+
+  constructor(
+    options: NamedGroupOptions,
+    application: Application,
+    outbox: NamedGroupOutbox,
+    now: Millis,
+  ) {
+    this.#options = options;
+    this.#application = application;
+    this.#notifier = new EventNotifier(application);
+    this.#startedAt = now;
+    this.#discovery = new GroupDiscovery(options, {
+      outbox,
+      notifier: this.#notifier,
+      roster: this.#roster,
+      upcalls: {
+        deliver: (sender, _seq, _time, payload) => this.#deliver(sender, payload),
+        save: () => application.save(),
+        restore: (state) => this.#restore(state),
+        onEvent: (event) => this.#onEvent(event),
+      },
+      onGroupDiscarded: () => this.#queue.rewind(),
+      isDone: () => this.#gracefulLeave.hasStarted && this.inFlight === 0,
+      hasHistory: () => application.hasHistory,
+      onMergeFailed: () => this.#leaveWithConflict(application.describeUnmerged()),
+    }, now);
+  }
+
+  /** Whether the process has left the group. It then has nothing more to do. */
+  get left(): boolean {
+    return this.#isAbandoned || this.#group.left;
+  }
+
+  /** Whether the process is leaving, but has to stay until a joiner has the state. */
+  get isHandingOver(): boolean {
+    return this.#gracefulLeave.hasStarted && !this.left && this.#group.isProviding;
+  }
+
+  /**
+   * Describes in one line what was lost by leaving; null if nothing was, or if the process hasn't
+   * left.
+   */
+  get leaveFailure(): string | null {
+    if (!this.left || this.#conflict !== null) return null;
+    const { self, view, left } = this.#group;
+    const isHolder = view !== null && this.#application.hasHistory;
+    const others = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
+    const pendingJoiners = this.#group.pendingJoiners(this.#tickedAt).map(({ name }) => name);
+    const isLast = others.every((name) => this.#stateReceivers.includes(name));
+    return describeLosses({
+      undelivered: this.undelivered,
+      hasUnconfirmed: !this.#group.isSettled || this.#discovery.hasUnconfirmed,
+      isUnmerged: (this.#discovery.isMerging && this.#application.hasHistory) ||
+        (this.#discovery.isSplit && isHolder && isLast),
+      joiners: isHolder && isLast ? [...new Set([...this.#stateReceivers, ...pendingJoiners])] : [],
+      unreachable: isHolder && !left ? others : [],
+    });
+  }
+
+  /** This process, in its current incarnation. */
+  get self(): Member {
+    return this.#group.self;
+  }
+
+  /** The current view; null while the process is outside. */
+  get view(): View | null {
+    return this.#group.view;
+  }
+
+  get members(): readonly Member[] {
+    return this.view?.members ?? [];
+  }
+
+  /** The number of messages passed to `multicast`. */
+  get sent(): number {
+    return this.#queue.count;
+  }
+
+  /** The size of the messages that haven't been handed to the view-synchronous group yet. */
+  get unsentBytes(): number {
+    return this.#queue.waitingBytes;
+  }
+
+  /** The number of own messages that haven't been delivered yet, including unsent ones. */
+  get inFlight(): number {
+    return this.#queue.unsettledCount;
+  }
+
+  /** Like `inFlight`, but a subclass may exclude its control messages. */
+  get undelivered(): number {
+    return this.inFlight;
+  }
+
+  /** The number of own messages that no other member is known to have. */
+  get unseen(): number {
+    return this.#queue.count - this.#sharedCount;
+  }
+
+  get stats(): GroupStats {
+    const { stats } = this.#discovery;
+    const { multicast, delivered, resent } = stats;
+    if (this.left) return { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
+    return { ...stats, waiting: stats.waiting + this.#queue.waitingCount };
+  }
+
+  /** Whether this process must look for others. Otherwise joiners will find it. */
+  get isSeeking(): boolean {
+    return this.members.length <= 1 || this.#roster.unreachable.length > 0;
+  }
+
+  /** When to call `tick` next; -Infinity for "at the end of this turn". */
+  get deadline(): Millis {
+    if (this.left) return Infinity;
+    if (this.#queue.waitingCount > 0 && this.#group.writable && this.#conflict === null) {
+      return -Infinity;
+    }
+    const needsPolling = this.isSeeking || this.#discovery.isFirst ||
+      this.#gracefulLeave.hasStarted ||
+      this.#notifier.needsPolling;
+    return Math.min(this.#group.deadline, needsPolling ? this.#pollAt : Infinity);
+  }
+
+  /** Returns the members in view order, followed by the known processes that aren't members. */
+  presences(now: Millis): Presence[] {
+    const isComplete = this.members.length > 1 && this.#options.kind === "open";
+    const contacts = isComplete ? [] : this.#discovery.contacts;
+    const { paths } = this.#group;
+    return this.#roster.presences(this.self, contacts, this.#group.pendingJoiners(now), paths);
+  }
+
+  status(now: Millis): GroupStatus {
+    const { view } = this.#group;
+    const isWaiting = !this.left &&
+      (this.#discovery.isOutside || this.#roster.unreachable.length > 0);
+    const { names = [], reason = null } = isWaiting ? this.#discovery.awaited(now) : {};
+    return {
+      state: this.#state,
+      view: view && { group: view.group, number: view.number, members: view.members },
+      waitingFor: names,
+      reason: names.length > 0 ? reason : null,
+      joiners: this.#group.pendingJoiners(now).map(({ name }) => name),
+    };
+  }
+
+  /**
+   * Handles an operator's declaration that the unreachable process of this name is dead. Messages
+   * that only that process has delivered are lost. A newer process of that name that is requesting
+   * to join isn't affected.
+   */
+  remove(name: string, now: Millis): Removal {
+    this.#pollAt = -Infinity;
+    return this.#discovery.remove(name, now);
+  }
+
+  /**
+   * Records proof, from a process on the same machine, that the process with this name and address
+   * is dead.
+   */
+  confirmDead(contact: Contact): void {
+    this.#discovery.confirmDead(contact);
+  }
+
+  /**
+   * Sets the processes that may be in the group. In a static group, every process passes the same
+   * list, including itself. In an open group, these are all registered processes, in order of
+   * registration.
+   *
+   * @param isComplete Whether no other process can be in the group.
+   */
+  setContacts(contacts: readonly Contact[], isComplete = true): void {
+    this.#discovery.setContacts(contacts, isComplete);
+  }
+
+  /**
+   * Queues a message for multicast, and returns its number, counted from 1. The payload must not
+   * change afterwards.
+   *
+   * @throws {RangeError} The queue is full.
+   * @throws {Error} This process is leaving.
+   */
+  multicast(payload: Uint8Array): number {
+    if (this.#gracefulLeave.hasStarted) {
+      throw new Error("A member that is leaving can't send anything");
+    }
+    const { maxQueued } = this.#options;
+    if (this.#queue.waitingCount >= maxQueued) {
+      throw new RangeError(`${maxQueued} messages are already waiting`);
+    }
+    return this.#queue.push(payload);
+  }
+
+  /**
+   * Starts a graceful leave, which waits until all own messages have been delivered. `left` becomes
+   * true when the others can continue without this process.
+   */
+  leave(): void {
+    this.#gracefulLeave.start();
+    this.#pollAt = -Infinity;
+  }
+
+  /** Leaves immediately, without notifying the others. */
+  abandon(): void {
+    this.#isAbandoned = true;
+  }
+
+  /**
+   * Reports that a member seems to have crashed: its connection has closed, and its port refuses
+   * another. A firewall or a proxy can cause that too, so it only lets a majority exclude the
+   * member sooner.
+   */
+  suspect(member: Member): void {
+    this.#roster.markCrashed(member);
+    this.#group.suspect(member);
+  }
+
+  /** Reports that a member is proven dead. */
+  markDead(member: Member): void {
+    this.#roster.markCrashed(member);
+    this.#group.markDead(member);
+  }
+
+  /** Handles a membership message. Returns false if no process of this group can have sent it. */
+  receive(message: ViewMessage, now: Millis): boolean {
+    return this.left || this.#discovery.receive(message, now);
+  }
+
+  /** Handles a frame with this run number. Returns false if no member can have sent it. */
+  receiveFrame(run: number, frame: Frame, now: Millis): boolean {
+    return this.left || this.#group.receiveFrame(run, frame, now);
+  }
+
+  /** Delivers the deliverable messages and sends the datagrams that are due. */
+  tick(now: Millis): void {
+    if (this.left) return;
+    this.#tickedAt = now;
+    this.#discovery.advance(now);
+    if (this.left) return; // The application has abandoned the group during a delivery.
+    if (this.#conflict === null) this.#sendWaiting(now);
+    this.#discovery.tick(now);
+    // The reason can change while the same members are missing.
+    if (this.#roster.unreachable.length > 0 && !this.#discovery.isOutside) {
+      this.#notifier.blocked(this.#discovery.awaited(now));
+    }
+    this.#notifier.tick(now, this.#discovery.isOutside);
+    if (this.members.length > 1) {
+      this.#sharedCount = Math.max(this.#sharedCount, this.#queue.settledCount);
+    }
+    if (this.#gracefulLeave.hasStarted) this.#continueLeave(now);
+    if (this.left && this.#conflict !== null) {
+      this.#application.onEvent({ type: "failed", reason: this.#conflict });
+    }
+    if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
+  }
+
+  get #group(): ViewSyncGroup {
+    return this.#discovery.group;
+  }
+
+  get #state(): GroupStatus["state"] {
+    if (this.left) return "left";
+    if (this.#gracefulLeave.hasStarted) return "leaving";
+    if (this.#discovery.isOutside) return "joining";
+    if (this.view === null) return "receiving-state";
+    return this.#roster.unreachable.length > 0 ? "cut-off" : "member";
+  }
+
+  #sendWaiting(now: Millis): void {
+    const group = this.#group;
+    while (this.#queue.waitingCount > 0 && group.writable) group.multicast(this.#queue.take(), now);
+  }
+
+  #settle(last: number): void {
+    this.#queue.settle(Math.min(last, this.#queue.count));
+  }
+
+  #continueLeave(now: Millis): void {
+    const { isProviding } = this.#group;
+    this.#trackStateReceivers();
+    // The last member admits a joiner that is already waiting, so that the state survives.
+    const isWanted = this.members.length === 1 && this.#application.hasHistory &&
+      this.#group.pendingJoiners(now).length > 0;
+    const isAlone = this.#roster.unreachable.length > 0 || this.#discovery.isOutside || isWanted;
+    const mayFindReader = this.unseen > 0 && (this.view === null || this.#mayBeFound(now));
+    const isDone = this.#discovery.isRefused || this.#conflict !== null ||
+      this.inFlight === 0 && !mayFindReader && !isWanted && !this.#mustConfirmMessages;
+    const decision = this.#gracefulLeave.decide({ isDone, isAlone, isProviding }, now);
+    if (decision === "abandon") this.abandon();
+    if (decision !== "request-leave") return;
+    this.#group.leave();
+    this.#group.tick(now);
+  }
+
+  /** Keeps track of the joiners until one of them has the state. */
+  #trackStateReceivers(): void {
+    const { view, isProviding, hasProvided } = this.#group;
+    if (view === null) return;
+    const joiners = view.joiners.map((p) => view.members[p]!)
+      .filter(({ id }) => id !== this.self.id).map(({ name }) => name);
+    const hasState = ({ name }: Member) =>
+      this.#stateReceivers.includes(name) && !joiners.includes(name);
+    // Only the provider sees a transfer end. The others learn of it from the next view.
+    const isProvider = view.members[0]!.id === this.self.id;
+    if (isProviding || (!isProvider && joiners.length > 0)) this.#stateReceivers = joiners;
+    else if ((hasProvided && joiners.length > 0) || view.members.some(hasState)) {
+      this.#stateReceivers = [];
+    }
+  }
+
+  /** Whether this process has to rejoin to find out if the others have its messages. */
+  get #mustConfirmMessages(): boolean {
+    return this.#options.isStrict && this.#discovery.hasUnconfirmed;
+  }
+
+  /** Whether this process is alone only because the others haven't been found yet. */
+  #mayBeFound(now: Millis): boolean {
+    const { kind, isStrict } = this.#options;
+    return kind === "open" && !isStrict && this.members.length === 1 &&
+      now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
+  }
+
+  #deliver(sender: number, payload: Uint8Array): void {
+    const member = this.#roster.members.find(({ id }) => id === sender);
+    if (member === undefined) return; // A malformed message, which all members ignore.
+    const seq = this.#application.deliver(member, payload);
+    if (sender === this.self.id) this.#settle(seq);
+  }
+
+  /** Restores the state that the group has reached without this process. */
+  #restore(bytes: Uint8Array): void {
+    const restored = this.#application.restore(bytes, this.#discovery.isMerging);
+    if (restored === null) return;
+    if (restored.conflict !== undefined) return this.#leaveWithConflict(restored.conflict);
+    // After a merge, each member resends its own messages that the winning group is missing.
+    this.#queue.requeue(restored.toResend);
+    this.#settle(restored.ownCount);
+  }
+
+  /** Leaves the group, and then reports the conflict between the two histories. */
+  #leaveWithConflict(conflict: string): void {
+    this.#conflict ??= conflict;
+    this.#notifier.isMuted = true;
+    this.#gracefulLeave.start();
+  }
+
+  #onEvent(event: ViewSyncEvent): void {
+    switch (event.type) {
+      case "view":
+        return this.#installView(event);
+      case "halted":
+        this.#roster.unreachable = event.from;
+        // The next view will show whether the unreachable members are back.
+        if (event.from.length > 0) this.#notifier.emit(...this.#roster.takeEvents());
+        else this.#notifier.blocked({ names: [] });
+        return;
+      case "outside":
+        this.#notifier.emit(event);
+    }
+  }
+
+  #installView({ number, members, left }: ViewSyncEvent & { type: "view" }): void {
+    const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
+    // Only in Lamport's order does a delivery wait for more than half of the members.
+    const { isStrict, order } = this.#options;
+    const size = this.#roster.members.length;
+    const isHalfEnough = order === "lamport" || size === 2;
+    if (
+      isStrict &&
+      (2 * lost.length > size || (2 * lost.length === size && size > 0 && !isHalfEnough))
+    ) {
+      const reason = `the group goes on without a majority: if ${lost.join(", ")} delivered ` +
+        "messages while out of contact, those are lost";
+      this.#notifier.emit({ type: "warning", reason, isMinority: true });
+    }
+    this.#roster.unreachable = [];
+    // A joiner that has left no longer needs the state.
+    this.#stateReceivers = this.#stateReceivers.filter((name) =>
+      !left.some(({ member, why }) => member.name === name && why === "left")
+    );
+    const changes = this.#roster.installView(members, left);
+    const names = members.map(({ name }) => name);
+    this.#notifier.waiting({ names: [] });
+    this.#notifier.unblocked();
+    this.#notifier.emit(
+      { type: "view", number, members: names, ...changes },
+      ...this.#roster.takeEvents(),
+    );
+  }
+}

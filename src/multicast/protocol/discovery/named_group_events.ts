@@ -1,0 +1,88 @@
+/** The contacts of a named group, and the events that it reports to its application. */
+
+import type { PathState } from "../../../base/path_state.ts";
+import type { Departure } from "../../../base/view_record.ts";
+import type { WaitReason } from "./group_status.ts";
+
+/** Why a process can't make progress in its group. */
+export interface Awaited {
+  /** The processes that it waits for. */
+  readonly names: readonly string[];
+  /** The members that answer it; undefined if no group is known to exist. */
+  readonly answered?: readonly string[];
+  /** Undefined if the process isn't waiting. */
+  readonly reason?: WaitReason;
+}
+
+/** A process that may be in the group. The host is a name or an IP literal. */
+export interface Contact {
+  /** Unique among the contacts that aren't superseded. */
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+  /** The member ID. Members files and the registrations of older releases don't have it. */
+  readonly id?: number | undefined;
+  /** Whether another process has since registered under this name. This one may still be alive. */
+  readonly isSuperseded?: boolean | undefined;
+}
+
+/** A process that is no longer a member. */
+export interface FormerMember {
+  readonly name: string;
+  readonly why: Departure;
+}
+
+export type NamedGroupEvent =
+  /**
+   * This process is outside, and waits for these processes. The list is empty when the wait is
+   * over.
+   */
+  | { readonly type: "waiting" } & Awaited
+  /** These contacts didn't answer, so this process has created a group without them. */
+  | { readonly type: "unanswered"; readonly names: readonly string[] }
+  /** The next view is the first of a program group, which starts with an empty state. */
+  | { readonly type: "bootstrap" }
+  /**
+   * A new view. `joined` and `departed` are the changes since the last view, and are empty in a
+   * process's first.
+   */
+  | {
+    readonly type: "view";
+    readonly number: number;
+    readonly members: readonly string[];
+    readonly joined: readonly string[];
+    readonly departed: readonly FormerMember[];
+  }
+  /** This member has become unreachable, or reachable again. */
+  | { readonly type: "silent"; readonly name: string }
+  | { readonly type: "heard"; readonly name: string }
+  /**
+   * This process has no quorum, because these members are unreachable. The list is empty when the
+   * quorum is back.
+   */
+  | { readonly type: "blocked"; readonly names: readonly string[]; readonly reason?: WaitReason }
+  /** The others have excluded this process, which is now rejoining. */
+  | { readonly type: "outside" }
+  /** This process has left, because it had delivered messages that the group is missing. */
+  | { readonly type: "failed"; readonly reason: string }
+  | {
+    readonly type: "warning";
+    readonly reason: string;
+    /** Another process has this one's name, so it can't join. */
+    readonly isTaken?: boolean;
+    /** The next view doesn't include a majority of the previous one. */
+    readonly isMinority?: boolean;
+  };
+
+/** A member or an expected member. */
+export interface Presence {
+  readonly name: string;
+  /**
+   * `silent`: unreachable. `left`: left gracefully. `missing`: known, but not in the group. Before
+   * the group is created, all processes that request to join are `here`.
+   */
+  readonly state: "here" | "silent" | "left" | "missing";
+  readonly self: boolean;
+  /** The network path to the process; undefined if it is unknown. */
+  readonly path?: PathState;
+}

@@ -1,0 +1,56 @@
+/** The options of a named group, and its interface to the network. */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
+import type { ViewSyncOutbox } from "../views/view_sync_group.ts";
+import type { ViewOptions } from "../views/view_options.ts";
+import type { Member } from "../views/view.ts";
+
+/** The properties of the network that a host may know. */
+export type PathHints = Pick<
+  ViewOptions,
+  "limits" | "datagramBytes" | "largerDatagrams" | "isLocal"
+>;
+
+export interface NamedGroupOptions
+  extends Pick<ViewOptions, "order" | "fragmentBytes" | "isAddressForwarded"> {
+  readonly self: Member;
+  /** The word for the group in messages to the user. */
+  readonly noun: "chat" | "group";
+  /**
+   * Identifies the list of members: 1 to 2^24 - 1. Only processes with the same value share a
+   * group.
+   */
+  readonly list: number;
+  /**
+   * A 32-bit hash of the settings that `list` covers besides the members' names. A joiner with the
+   * same terms is admitted even if its members file differs. Without terms it is not.
+   */
+  readonly terms?: number | undefined;
+  /**
+   * `static`: the group is created when all contacts are running. `open`: it is created with those
+   * that are.
+   */
+  readonly kind: "static" | "open";
+  /**
+   * Whether to prevent split brain, by not creating a group while any process may be in an existing
+   * one. Program groups are strict, and chats are not.
+   */
+  readonly isStrict: boolean;
+  /**
+   * How long a member may be silent before it is suspected.
+   *
+   * @default {FAILURE_TIMEOUT_MS}
+   */
+  readonly failureTimeoutMs?: Millis;
+  readonly paths?: PathHints;
+  /** A joiner that receives no part of the state for this long looks for another group. */
+  readonly stateTimeoutMs: Millis;
+  /** The maximum number of messages that may wait to be multicast. */
+  readonly maxQueued: number;
+  /** Draws group numbers. */
+  readonly random: Random;
+}
+
+/** The network below. Datagrams may be lost, duplicated and reordered. */
+export type NamedGroupOutbox = Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage">;

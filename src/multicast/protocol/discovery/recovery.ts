@@ -1,0 +1,116 @@
+/**
+ * Decides whether a program group may continue after it has lost its majority.
+ *
+ * Proof that all other members are dead is not enough. A majority may have continued, delivered
+ * messages and died afterwards, and the survivors' state would then undo those messages. So the
+ * survivors continue automatically only if they were in contact with the others until those died.
+ * Otherwise an operator has to accept the loss by removing the dead members.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import type { Member } from "../views/view.ts";
+import type { Minority } from "../views/view_options.ts";
+import type { Bootstrap } from "./bootstrap.ts";
+import type { Awaited } from "./named_group_events.ts";
+
+/**
+ * Tracks the views that are later than this process's own, and the members that an operator has
+ * removed.
+ */
+export class Recovery {
+  readonly #bootstrap: Bootstrap;
+  /** The members of the latest view that is known to have followed this process's last one. */
+  #successors: readonly Member[] = [];
+  /** The IDs of the processes that an operator has removed. */
+  readonly #removed = new Set<number>();
+
+  constructor(bootstrap: Bootstrap) {
+    this.#bootstrap = bootstrap;
+  }
+
+  /** Call this when the process is in a new view, with the latest state. */
+  reset(): void {
+    this.#successors = [];
+    this.#removed.clear();
+  }
+
+  /** Records the members of a view that followed the last view of `self`. */
+  supersede(self: Member, members: readonly Member[]): void {
+    this.#successors = members.filter(({ id }) => id !== self.id);
+  }
+
+  /**
+   * Records an operator's removal of the unreachable processes of this name. Returns whether one of
+   * them was in a later view.
+   *
+   * @param members The removed members of the current view.
+   * @param alive The processes that are reachable.
+   */
+  remove(name: string, members: readonly Member[], alive: readonly Member[]): boolean {
+    const successors = this.#successors.filter((each) => each.name === name && !has(alive, each));
+    for (const { id } of [...members, ...successors]) this.#removed.add(id);
+    return successors.length > 0;
+  }
+
+  /** Whether the survivors of a view may decide the next one, all others being dead.
+   *
+   * @param view The number of the view. */
+  mayContinue(minority: Minority, view: number, joiners: readonly Member[], now: Millis): boolean {
+    const { survivors, dead, deadAfterGap } = minority;
+    if (this.#bootstrap.isOutdated(view, joiners)) return false;
+    if (survivors.length >= dead.length) return true; // The dead were no majority, so they can't have decided a view.
+    // After a loss of contact, only a fresh list shows whom the dead may have admitted in place of
+    // the survivors.
+    const isInformed = deadAfterGap.length === 0 ||
+      survivors.some((survivor) => this.#bootstrap.isListed(survivor, now));
+    return isInformed && this.#possiblyAhead(minority, joiners).length === 0 &&
+      this.#bootstrap.isExhaustive([...survivors, ...joiners], dead);
+  }
+
+  /** Returns the processes that a member without a quorum waits for. */
+  awaitedInside(
+    minority: Minority,
+    unreachable: readonly Member[],
+    joiners: readonly Member[],
+  ): Awaited {
+    const { survivors, dead } = minority;
+    const unproven = unreachable.filter((member) => !has(dead, member));
+    if (unproven.length > 0) return { names: uniqueNames(unproven), reason: "unreachable" };
+    const ahead = this.#possiblyAhead(minority, joiners);
+    if (ahead.length > 0) return { names: uniqueNames(ahead), reason: "outdated" };
+    const absent = this.#bootstrap.absent([...survivors, ...joiners], dead);
+    return { names: uniqueNames(absent.length > 0 ? absent : unreachable), reason: "unreachable" };
+  }
+
+  /**
+   * Returns the processes that a former member waits for before it recreates the group from its own
+   * state. A joiner isn't awaited, since its request carries its last view.
+   */
+  awaitedOutside(joiners: readonly Member[]): Awaited {
+    const ahead = this.#successors.filter((each) =>
+      !this.#removed.has(each.id) && !has(joiners, each)
+    );
+    return ahead.length === 0 ? { names: [] } : { names: uniqueNames(ahead), reason: "outdated" };
+  }
+
+  /**
+   * Returns the dead members that may have delivered messages in a view unknown to the survivors.
+   */
+  #possiblyAhead(
+    { survivors, dead, deadAfterGap }: Minority,
+    joiners: readonly Member[],
+  ): Member[] {
+    const wereMajority = 2 * deadAfterGap.length > survivors.length + dead.length;
+    const isAccepted = deadAfterGap.some(({ id }) => this.#removed.has(id));
+    return wereMajority && !isAccepted ? deadAfterGap.filter((each) => !has(joiners, each)) : [];
+  }
+}
+
+/** Whether the process is among the members, in any incarnation. */
+function has(members: readonly Member[], { id }: Member): boolean {
+  return members.some((member) => member.id === id);
+}
+
+function uniqueNames(processes: readonly { readonly name: string }[]): string[] {
+  return [...new Set(processes.map(({ name }) => name))];
+}

@@ -1,0 +1,620 @@
+/**
+ * Delay-based congestion control: the congestion window and the pacing rate of the path to one
+ * member.
+ *
+ * The window grows while datagrams see no queueing delay. When they do, it shrinks to what the path
+ * carries without a queue. If the queue persists after repeated reductions, competing flows are
+ * filling it, and the window then behaves like theirs. The design follows YeAH-TCP (Baiocchi,
+ * Castellani and Vacirca 2007), with the delay signal of HyStart++ (RFC 9406), pacing as in BBR,
+ * and CUBIC (RFC 9438) against competing flows.
+ *
+ * Loss without queueing delay doesn't count as congestion unless the loss rate is high, which means
+ * that a device on the path drops the excess.
+ */
+
+import type { PathLimit } from "../../../base/path_state.ts";
+import type { Millis } from "../../../base/process.ts";
+import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import { Cubic } from "./cubic.ts";
+import { MIN_RATE_LIMIT, RATE_LIMIT_TTL_MS } from "./flow_control.ts";
+import { WindowedMin } from "./windowed_min.ts";
+import { MIN_QUEUE_DELAY_MS, QueueDelaySamples } from "./queue_delay.ts";
+
+/** A stream saturates a path if the path limits it for more consecutive rounds than this. */
+const SATURATED_ROUNDS = 8;
+
+/** Counts the rounds by the factor that limited the stream. */
+class RoundLimits {
+  readonly #counts: Record<PathLimit, number> = { sender: 0, start: 0, path: 0, receiver: 0 };
+  #consecutiveBusy = 0;
+
+  rounds = 0;
+
+  /**
+   * Records the limiting factor of a finished round.
+   *
+   * @param isSlowStart Whether the window was still doubling, which says nothing about the path.
+   */
+  add(limit: PathLimit, isSlowStart: boolean): void {
+    this.rounds++;
+    this.#counts[limit]++;
+    this.#consecutiveBusy = limit === "sender" || isSlowStart ? 0 : this.#consecutiveBusy + 1;
+  }
+
+  /** The limiting factor of most rounds. */
+  get dominant(): PathLimit {
+    const { sender, receiver, start } = this.#counts;
+    const busy = this.rounds - sender;
+    if (busy <= sender) return "sender";
+    if (2 * receiver > busy) return "receiver";
+    return 2 * start > busy ? "start" : "path";
+  }
+
+  get isSaturated(): boolean {
+    return this.#consecutiveBusy > SATURATED_ROUNDS;
+  }
+}
+
+/**
+ * The number of samples per round trip while the window is in use. Short paths and slow streams are
+ * sampled rarely.
+ */
+const SAMPLES_PER_RTT = 8;
+const MAX_SAMPLE_INTERVAL_MS: Millis = 500;
+const MIN_BYTES_PER_SAMPLE = 4000;
+
+/** The precision of time differences. */
+const EPSILON_MS: Millis = 0.001;
+
+/** The initial window, unless the receiver's buffer share is smaller; and the minimum window. */
+const INITIAL_WINDOW_BYTES = 64 * 1024;
+const MIN_WINDOW_BYTES = 6 * 1024;
+
+/**
+ * After congestion, the window grows by a few datagrams in the first round. The step then doubles
+ * each round, up to a fraction of the window, because an overshoot shows only a round later.
+ */
+const STEP_BYTES = 5000;
+const INITIAL_STEP_FRACTION = 1 / 32;
+const MAX_STEP_FRACTION = 1 / 8;
+
+/** The pacing rate exceeds the delivery rate by this factor, so that the stream can speed up. */
+const PACING_GAIN = 1.2;
+
+/** The minimum pacing rate, as a fraction of the window per round trip. */
+const MIN_PACING_FRACTION = 1 / 4;
+
+/**
+ * Caps the round-trip time used for pacing. A longer one was measured while a process was paused.
+ */
+const MAX_PACING_RTT_MS: Millis = 1000;
+
+/** Uncongested networks lose up to this fraction, and this few lost datagrams may be random. */
+const BACKGROUND_LOSS_RATE = 0.04;
+const RANDOM_LOSSES = 3;
+
+/** Losing this fraction of the window in slow start means that it has overshot. */
+const OVERSHOOT_LOSS_FRACTION = 1 / 8;
+
+/** One reduction keeps at least this fraction of the window. */
+const MIN_DECREASE_FACTOR = 0.7;
+
+/** The rounds to wait after a reduction: one for the queue to drain, and one to observe that. */
+const RECOVERY_ROUNDS = 2;
+
+/** A queue that returns more often than this is caused by competing flows. */
+const MAX_QUEUE_SIGNALS = 3;
+
+/** The competing flows are gone after more than this many rounds without a queue. */
+const QUEUE_FREE_ROUNDS = 1;
+/** The same after a loss, from which the competing flows need time to recover. */
+const QUEUE_FREE_ROUNDS_AFTER_LOSS = 12;
+
+/**
+ * A round without a queue reduces `#queueSignals` by only this much, since it may be a false
+ * reading.
+ */
+const QUEUE_SIGNAL_DECAY = 1 / 4;
+
+/**
+ * Against competing flows, the window grows by this fraction per round trip until two losses have
+ * shown the path's capacity. Those flows filled the path in the same way, and hold most of it.
+ */
+const CATCH_UP_FRACTION = 1 / 8;
+const LOSSES_BEFORE_CUBIC = 2;
+
+/** A window this small always shrinks rather than competes. */
+const SMALL_WINDOW_BYTES = 16 * 1024;
+
+/**
+ * If the queue-free capacity falls to this fraction of its recent maximum, competing flows have
+ * taken the rest.
+ */
+const FAIR_SHARE = 0.6;
+
+/**
+ * Minimum delays are taken over the last 10 to 20 seconds, because paths change and clocks drift.
+ */
+const FILTER_WINDOW_MS: Millis = 10_000;
+
+/**
+ * The queue was the stream's own if halving the window keeps this fraction of the throughput, and
+ * cuts the queueing delay to this fraction.
+ */
+const OWN_QUEUE_RATE_FRACTION = 0.9;
+const OWN_QUEUE_DELAY_FRACTION = 0.8;
+
+/** A round trip below this is spent in the hosts, not on a network. */
+const LOCAL_RTT_MS: Millis = 1;
+
+/**
+ * Busy processes reply this late. The minimum of several samples is closer to the path's round-trip
+ * time.
+ */
+const BUSY_REPLY_MS: Millis = 60;
+
+/**
+ * On a path shorter than this, and without competing flows, the window is at most a multiple of the
+ * bandwidth-delay product. More would only overflow a slow receiver's buffer.
+ */
+const SHORT_PATH_MS: Millis = 30;
+const MAX_BDP_MULTIPLE = 8;
+
+/** The stream's state when a round-trip measurement started. */
+interface PendingSample {
+  readonly at: Millis;
+  readonly sentBytes: number;
+  readonly inFlightBytes: number;
+}
+
+/**
+ * How the window grows. In slow start it doubles each round trip, in congestion avoidance it grows
+ * in small steps, and against competing flows it grows like TCP's.
+ */
+type Phase = "slow-start" | "avoidance" | "competing";
+
+export class CongestionWindow {
+  readonly #shareBytes: number;
+  readonly #isNetworkPath: boolean;
+  readonly #minRtt = new WindowedMin(FILTER_WINDOW_MS);
+  readonly #minOneWay = new WindowedMin(FILTER_WINDOW_MS);
+  readonly #pendingSamples: PendingSample[] = [];
+  #sampleAt: Millis = -Infinity;
+  #sampledBytes = -Infinity;
+
+  #windowBytes: number;
+  #phase: Phase = "slow-start";
+  #stepBytes = 0;
+  /** The growth function against competing flows. */
+  #cubic: Cubic | null = null;
+  /** The delivery rate in bytes per millisecond: smoothed, and of the latest round. */
+  #rate = 0;
+  #roundRate = 0;
+
+  /** How often a queue has returned. */
+  #queueSignals = 0;
+  /** The number of consecutive rounds without a queue while competing. */
+  #queueFreeRounds = 0;
+  /** The number of losses since competing flows were detected. */
+  #losses = 0;
+  /** The recent maximum of the queue-free capacity, as the minimum of its negation. */
+  readonly #negatedMaxCapacity = new WindowedMin(FILTER_WINDOW_MS);
+  /** The number of rounds until the window is adjusted again. */
+  #recoveryRounds = 0;
+  /** When to probe the queue-free round-trip time again, and the state before that probe. */
+  #probeRttAt: Millis = Infinity;
+  #beforeProbeRtt: { windowBytes: number; queueDelayMs: Millis; rate: number } | null = null;
+  /** The state to restore if the last round's losses turn out to be spurious. */
+  #beforeLoss: { windowBytes: number; cubic: Cubic | null; lostBytes: number } | null = null;
+  #hasTimedOut = false;
+
+  // A round ends when all bytes that were in flight at its start have arrived.
+  #roundEnd = 0;
+  #roundStartedAt: Millis = 0;
+  #arrivedBefore = 0;
+  readonly #delays = new QueueDelaySamples();
+  #lostBytes = 0;
+  #lostDatagrams = 0;
+  #lossyRounds = 0;
+  /**
+   * Whether the path has limited the stream in this round, and whether the window did rather than
+   * the pacer.
+   */
+  #isBusy = false;
+  #isFull = false;
+  #wasBusy = false;
+  /** The queueing delay of the previous round. */
+  #queueDelayMs: Millis = 0;
+
+  readonly #limits = new RoundLimits();
+
+  /** The receiver's rate limit in bytes per millisecond, and when it expires. */
+  #receiverRate = Infinity;
+  #receiverRateUntil: Millis = -Infinity;
+
+  /** The total bytes that are no longer in flight. */
+  arrivedBytes = 0;
+
+  /**
+   * @param shareBytes This sender's share of the receiver's socket buffer.
+   * @param isNetworkPath Whether a network can hold more bytes in flight than that.
+   */
+  constructor(shareBytes: number, isNetworkPath: boolean) {
+    this.#isNetworkPath = isNetworkPath;
+    this.#shareBytes = this.#windowBytes = shareBytes;
+  }
+
+  get bytes(): number {
+    return this.#windowBytes;
+  }
+
+  /** The minimum round-trip time; Infinity if none is measured. */
+  get shortestMs(): Millis {
+    return this.#minRtt.value;
+  }
+
+  /** The pacing rate, in bytes per millisecond. */
+  get rate(): number {
+    return Math.min(this.#receiverRate, this.#pathRate);
+  }
+
+  /** Applies the receiver's advertised rate limit. */
+  applyRateLimit(rate: number, now: Millis): void {
+    // With a lower limit, the receiver might get too little traffic to ever raise it.
+    this.#receiverRate = Math.max(rate, MIN_RATE_LIMIT);
+    this.#receiverRateUntil = now + RATE_LIMIT_TTL_MS;
+  }
+
+  /** Traffic within one machine isn't paced. */
+  get #pathRate(): number {
+    if (this.#mayBeLocal || this.shortestMs <= 2 * LOCAL_RTT_MS) return Infinity;
+    const ms = Math.min(this.shortestMs, MAX_PACING_RTT_MS);
+    if (this.#phase === "competing") {
+      return PACING_GAIN * this.#windowBytes / (ms + this.#queueDelayMs);
+    }
+    const fullRate = this.#windowBytes / ms;
+    if (this.#phase === "slow-start") return 2 * fullRate;
+    // An application-limited stream may use the full rate to catch up.
+    return this.#wasBusy
+      ? Math.max(PACING_GAIN * this.#rate, MIN_PACING_FRACTION * fullRate)
+      : fullRate;
+  }
+
+  /** The factor that has limited the stream most of the time, as far as this path can see. */
+  get limitedBy(): PathLimit {
+    const { dominant } = this.#limits;
+    const isRemote = this.#isNetworkPath && this.shortestMs > LOCAL_RTT_MS;
+    return dominant === "sender" || isRemote ? dominant : "receiver";
+  }
+
+  /**
+   * Whether the receiver may be on the same machine, so that all bytes in flight are in its buffer.
+   */
+  get #mayBeLocal(): boolean {
+    const { value, count } = this.#minRtt;
+    return !this.#isNetworkPath || count === 0 || value <= LOCAL_RTT_MS + BUSY_REPLY_MS / count;
+  }
+
+  /** Whether this path has limited the stream in this round or the last. */
+  get isBusy(): boolean {
+    return this.#isBusy || this.#wasBusy;
+  }
+
+  get isSaturated(): boolean {
+    return this.#limits.isSaturated;
+  }
+
+  /**
+   * Records that the path limits the stream: by its window if `isFull`, otherwise by its pacing
+   * rate.
+   */
+  markLimiting(isFull: boolean): void {
+    this.#isBusy = true;
+    if (isFull) this.#isFull = true;
+  }
+
+  /**
+   * Returns whether to measure a round trip now, and if so records the start of the measurement.
+   *
+   * @param sentBytes The total bytes sent so far.
+   */
+  startSample(sentBytes: number, now: Millis): boolean {
+    // In slow start, a stream that fits into the window is sent before samples could help.
+    const isInUse = this.#phase === "slow-start" ? this.#isFull : this.#isBusy;
+    if (!isInUse || now < this.#sampleAt) return false;
+    // A measurement costs two datagrams, so slow streams are sampled rarely.
+    if (
+      sentBytes < this.#sampledBytes + MIN_BYTES_PER_SAMPLE &&
+      now < this.#sampleAt + MAX_SAMPLE_INTERVAL_MS
+    ) {
+      return false;
+    }
+    this.#sampledBytes = sentBytes;
+    const ms = this.#minRtt.value;
+    const pauseMs = ms <= 2 * LOCAL_RTT_MS
+      ? MAX_SAMPLE_INTERVAL_MS
+      : Math.min(ms, MAX_SAMPLE_INTERVAL_MS) / SAMPLES_PER_RTT;
+    this.#sampleAt = now + Math.max(pauseMs, 1);
+    this.#pendingSamples.push({ at: now, sentBytes, inFlightBytes: sentBytes - this.arrivedBytes });
+    return true;
+  }
+
+  /**
+   * Records a round-trip sample. All bytes sent before the probe have arrived or are lost, which
+   * cumulative acknowledgements can't show until every gap is closed.
+   *
+   * @param oneWayMs The forward delay, plus the offset between the two clocks. Only this direction
+   * matters: the return path may be congested by other senders.
+   * @param sentBytes The total bytes sent so far.
+   */
+  sample(ms: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
+    this.#minRtt.add(ms, now);
+    this.#minOneWay.add(oneWayMs, now);
+    if (this.#limits.rounds === 0) {
+      this.#windowBytes = Math.min(this.#shareBytes, INITIAL_WINDOW_BYTES);
+    }
+    let pending: PendingSample | null = null;
+    while (
+      this.#pendingSamples.length > 0 && this.#pendingSamples[0]!.at <= now - ms + EPSILON_MS
+    ) {
+      pending = this.#pendingSamples.shift()!;
+    }
+    if (pending === null || this.#mayBeLocal) return;
+    this.onAcked(pending.sentBytes, sentBytes, now);
+    const shortestMs = this.#minRtt.value;
+    this.#delays.add(oneWayMs - this.#minOneWay.value, pending.inFlightBytes, shortestMs);
+    // Slow start overshoots quickly, so react to the latest samples instead of waiting for the
+    // round's minimum.
+    if (this.#phase !== "slow-start" || !this.#delays.isBatchComplete) return;
+    if (this.#isQueueing && this.#recoveryRounds === 0) this.#reactToQueue(now);
+    this.#delays.resetDelays();
+  }
+
+  /** Records repeated retransmission timeouts, after which the path's state is unknown. */
+  onRepeatedTimeout(): void {
+    this.#hasTimedOut = true;
+  }
+
+  /** Records a loss of `bytes`, in datagrams of `datagramBytes`. */
+  onLoss(bytes: number, datagramBytes: number): void {
+    this.#lostBytes += bytes;
+    this.#lostDatagrams += Math.ceil(bytes / datagramBytes);
+    const isTooMuch = this.#lostDatagrams > RANDOM_LOSSES &&
+      this.#lostBytes > OVERSHOOT_LOSS_FRACTION * this.#windowBytes;
+    if (this.#phase !== "slow-start" || this.#recoveryRounds > 0 || !isTooMuch || !this.#isFull) {
+      return;
+    }
+    // React within the round, but not to the first burst of losses: the receiver may only have
+    // paused.
+    if (this.#lossyRounds > 0) return this.#shrink(this.#windowBytes / 2);
+    this.#lossyRounds = 1;
+    this.#recoveryRounds = 1;
+  }
+
+  /** Records that bytes counted as lost were only late. Undoes a reduction that they caused. */
+  onSpuriousLoss(bytes: number): void {
+    this.#lostBytes = Math.max(0, this.#lostBytes - bytes);
+    const before = this.#beforeLoss;
+    if (before === null || (before.lostBytes -= bytes) > 0) return;
+    this.#beforeLoss = null;
+    this.#cubic = before.cubic;
+    this.#setWindow(Math.max(this.#windowBytes, before.windowBytes));
+  }
+
+  /**
+   * Records that the first `bytes` have arrived or are lost. On one machine a loss means that the
+   * receiver's buffer is full, so the window stays closed until the repair arrives.
+   */
+  onAckedOrLost(bytes: number, sentBytes: number, now: Millis): void {
+    if (!this.#mayBeLocal) this.onAcked(bytes, sentBytes, now);
+  }
+
+  /** Records that the first `bytes` of `sentBytes` have arrived. */
+  onAcked(bytes: number, sentBytes: number, now: Millis): void {
+    if (now > this.#receiverRateUntil) this.#receiverRate = Infinity;
+    const newBytes = bytes - this.arrivedBytes;
+    if (newBytes <= 0) return;
+    this.arrivedBytes = bytes;
+    if (this.#isFull) this.#grow(newBytes, now);
+    // A gap report advances `bytes` a little early, so a round also lasts at least one round trip.
+    const isLong = now >= this.#roundStartedAt + this.#minRtt.value || this.#limits.rounds === 0;
+    if (bytes >= this.#roundEnd && isLong) this.#endRound(sentBytes, now);
+  }
+
+  /** Whether all samples of this round show queueing delay. */
+  get #isQueueing(): boolean {
+    const ms = this.#minRtt.value;
+    return this.#delays.indicatesQueue(ms, this.#shareBytes * ms / this.#windowBytes, this.#rate);
+  }
+
+  #grow(arrived: number, now: Millis): void {
+    if (this.#recoveryRounds > 0) return;
+    if (this.#cubic !== null) this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
+    else if (this.#phase === "slow-start") this.#setWindow(this.#windowBytes + arrived);
+    else if (this.#phase === "competing") {
+      this.#setWindow(this.#windowBytes + CATCH_UP_FRACTION * arrived);
+    } else if (!this.#isQueueing) {
+      const share = arrived / Math.max(arrived, this.#roundEnd - this.#arrivedBefore);
+      this.#setWindow(this.#windowBytes + this.#stepBytes * share);
+    }
+  }
+
+  #endRound(sentBytes: number, now: Millis): void {
+    const arrived = this.arrivedBytes - this.#arrivedBefore;
+    const rate = Math.max(0, arrived - this.#lostBytes) / Math.max(1, now - this.#roundStartedAt);
+    this.#roundRate = rate;
+    // An application-limited round doesn't lower the estimate: the path might have carried more.
+    this.#rate = Math.max(
+      rate,
+      this.#rate + (this.#isBusy ? (rate - this.#rate) / SAMPLES_PER_RTT : 0),
+    );
+    this.#beforeLoss = null;
+    this.#adjustWindow(this.#lostBytes / (this.#lostBytes + arrived), now);
+    if (this.#probeRttAt === Infinity) this.#probeRttAt = now + FILTER_WINDOW_MS;
+    else if (now >= this.#probeRttAt && this.#isFull && this.#recoveryRounds === 0) {
+      this.#startProbeRtt();
+    }
+
+    this.#limits.add(this.#limitOfRound, this.#phase === "slow-start");
+    if (this.#delays.shortestMs < Infinity) this.#queueDelayMs = this.#delays.shortestMs;
+    this.#roundEnd = sentBytes;
+    this.#roundStartedAt = now;
+    this.#arrivedBefore = this.arrivedBytes;
+    this.#delays.startRound();
+    this.#lostBytes = this.#lostDatagrams = 0;
+    this.#wasBusy = this.#isBusy;
+    this.#isBusy = this.#isFull = false;
+  }
+
+  get #limitOfRound(): PathLimit {
+    if (!this.#isBusy) return "sender";
+    if (this.#receiverRate <= this.#pathRate) return "receiver";
+    return this.#phase === "slow-start" ? "start" : "path";
+  }
+
+  #adjustWindow(lossRate: number, now: Millis): void {
+    if (this.#hasTimedOut) this.#restart();
+    else if (this.#mayBeLocal) return;
+    else if (this.#recoveryRounds > 0) this.#continueRecovery(now);
+    else if (this.#phase === "competing") this.#compete(now);
+    else if (this.#isLossy(lossRate)) {
+      this.#saveForUndo();
+      this.#shrink(this.#windowBytes * Math.max(1 - lossRate, MIN_DECREASE_FACTOR));
+    } else if (this.#isQueueing) this.#reactToQueue(now);
+    else if (this.#isFull && this.#phase === "avoidance") {
+      this.#queueSignals = Math.max(0, this.#queueSignals - QUEUE_SIGNAL_DECAY);
+      this.#stepBytes = Math.min(2 * this.#stepBytes, MAX_STEP_FRACTION * this.#windowBytes);
+    }
+  }
+
+  /**
+   * Whether the loss rate has been high for two rounds. A single round may be a paused receiver.
+   */
+  #isLossy(lossRate: number): boolean {
+    const isLossy = lossRate > BACKGROUND_LOSS_RATE && this.#lostDatagrams > RANDOM_LOSSES;
+    this.#lossyRounds = isLossy ? this.#lossyRounds + 1 : 0;
+    return this.#lossyRounds > 1;
+  }
+
+  /** Returns to slow start. */
+  #restart(): void {
+    this.#hasTimedOut = false;
+    this.#cubic = null;
+    this.#phase = "slow-start";
+    this.#beforeProbeRtt = null;
+    this.#queueSignals = this.#recoveryRounds = 0;
+    this.#setWindow(Math.max(INITIAL_WINDOW_BYTES, this.#windowBytes / 4));
+  }
+
+  /**
+   * Halves the window for two rounds, since a standing queue would otherwise become part of the
+   * minimum delay. (BBR's ProbeRTT state, draft-ietf-ccwg-bbr.)
+   */
+  #startProbeRtt(): void {
+    const queueDelayMs = this.#delays.shortestMs;
+    this.#beforeProbeRtt = {
+      windowBytes: this.#windowBytes,
+      queueDelayMs,
+      rate: this.#roundRate,
+    };
+    this.#recoveryRounds = RECOVERY_ROUNDS;
+    this.#setWindow(this.#windowBytes / 2);
+  }
+
+  #continueRecovery(now: Millis): void {
+    if (--this.#recoveryRounds > 0 || this.#beforeProbeRtt === null) return;
+    const { windowBytes, queueDelayMs, rate } = this.#beforeProbeRtt;
+    this.#beforeProbeRtt = null;
+    this.#probeRttAt = now + FILTER_WINDOW_MS;
+    const isOwnQueue = this.#roundRate > OWN_QUEUE_RATE_FRACTION * rate &&
+      this.#delays.shortestMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
+    const isAlone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
+    if (!isAlone) return this.#setWindow(windowBytes);
+    this.#cubic = null;
+    if (this.#isQueueing) this.#shrink(this.#delays.capacityBytes);
+    else this.#enterAvoidance();
+  }
+
+  /**
+   * Reacts to a queue by shrinking the window to the queue-free capacity. If the queue keeps
+   * returning, or the capacity keeps falling, competing flows are filling it, and backing off would
+   * starve this stream.
+   */
+  #reactToQueue(now: Millis): void {
+    // Both estimates are rough: a round that started with a smaller window delivers too little, and
+    // the bytes in flight are approximate.
+    const shortestMs = this.#minRtt.value;
+    const share = shortestMs / Math.max(1, shortestMs, now - this.#roundStartedAt);
+    const arrived = share * (this.arrivedBytes - this.#arrivedBefore);
+    const { capacityBytes: sampledCapacityBytes } = this.#delays;
+    const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrived));
+    this.#negatedMaxCapacity.add(-Math.min(sampledCapacityBytes, capacityBytes), now);
+    const maxCapacityBytes = -this.#negatedMaxCapacity.value;
+    const isOwnQueue = ++this.#queueSignals <= MAX_QUEUE_SIGNALS &&
+      capacityBytes > FAIR_SHARE * maxCapacityBytes;
+    if (isOwnQueue || capacityBytes <= SMALL_WINDOW_BYTES) return this.#shrink(capacityBytes);
+    this.#queueSignals = this.#queueFreeRounds = 0;
+    this.#phase = "competing";
+    this.#cubic = null;
+    this.#losses = 0;
+    this.#setWindow(Math.max(capacityBytes, MIN_DECREASE_FACTOR * maxCapacityBytes));
+  }
+
+  #compete(now: Millis): void {
+    this.#queueFreeRounds = this.#delays.shortestMs < MIN_QUEUE_DELAY_MS
+      ? this.#queueFreeRounds + 1
+      : 0;
+    if (
+      this.#queueFreeRounds >
+        (this.#cubic === null ? QUEUE_FREE_ROUNDS : QUEUE_FREE_ROUNDS_AFTER_LOSS)
+    ) {
+      this.#cubic = null;
+      // If the queue returns soon, the competing flows have returned too.
+      this.#queueSignals = MAX_QUEUE_SIGNALS;
+      return this.#enterAvoidance();
+    }
+    if (this.#lostDatagrams <= 1) return; // A single loss may be random.
+    this.#saveForUndo();
+    if (this.#cubic === null && ++this.#losses < LOSSES_BEFORE_CUBIC) {
+      return this.#setWindow(MIN_DECREASE_FACTOR * this.#windowBytes);
+    }
+    this.#cubic = new Cubic(this.#windowBytes, now);
+    this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
+  }
+
+  #saveForUndo(): void {
+    const windowBytes = this.#windowBytes;
+    const cubic = this.#cubic;
+    const lostBytes = this.#lostBytes;
+    this.#beforeLoss = { windowBytes, cubic, lostBytes };
+  }
+
+  #shrink(bytes: number): void {
+    if (this.#windowBytes > this.#shareBytes) TRANSPORT_COVERAGE.windowShrunk.hit();
+    this.#recoveryRounds = RECOVERY_ROUNDS;
+    this.#enterAvoidance();
+    this.#setWindow(bytes);
+  }
+
+  #enterAvoidance(): void {
+    this.#phase = "avoidance";
+    const firstBytes = Math.max(STEP_BYTES, INITIAL_STEP_FRACTION * this.#windowBytes);
+    this.#stepBytes = Math.min(firstBytes, MAX_STEP_FRACTION * this.#windowBytes);
+  }
+
+  #setWindow(bytes: number): void {
+    if (this.#mayBeLocal) this.#windowBytes = this.#shareBytes;
+    else {
+      const isNear = this.#phase !== "competing" && this.#limits.rounds > 0 &&
+        this.shortestMs < SHORT_PATH_MS;
+      const maxBytes = isNear
+        ? Math.max(this.#shareBytes, MAX_BDP_MULTIPLE * this.#rate * this.#minRtt.value)
+        : Infinity;
+      this.#windowBytes = Math.max(
+        Math.min(MIN_WINDOW_BYTES, this.#shareBytes),
+        Math.min(bytes, maxBytes),
+      );
+    }
+    if (this.#windowBytes > this.#shareBytes) TRANSPORT_COVERAGE.windowGrew.hit();
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Delayed acknowledgements: when a receiver sends them, and when a sender requests an immediate
+ * one.
+ *
+ * If deliveries depend on acknowledgements, these go to all members, and are delayed by only a
+ * small fraction of the slowest round trip, to be batched or piggybacked on data. Otherwise they
+ * are delayed for longer, and go only to the senders that need them to open their windows.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+
+/**
+ * An acknowledgement that deliveries depend on is delayed by this fraction of the slowest round
+ * trip. That adds 3 % to the latency, and saves most acknowledgements in a busy group.
+ */
+const DELAY_FRACTION = 1 / 32;
+
+const MAX_DELAY_MS: Millis = 10;
+
+/** A shorter delay is skipped: timers are no finer, and a short path needs prompt replies. */
+const MIN_DELAY_MS: Millis = 1;
+
+/**
+ * How long an acknowledgement that no delivery depends on waits for data to piggyback on. A sender
+ * can request it earlier. (QUIC's max_ack_delay, RFC 9000, 18.2.)
+ */
+export const MAX_ACK_DELAY_MS: Millis = 25;
+
+/** The receiver's acknowledgement timer. */
+export class AckTimer {
+  /** The same at all members; 0 if deliveries depend on acknowledgements. */
+  readonly maxAckDelayMs: Millis;
+  #deadline: Millis = Infinity;
+
+  constructor(maxAckDelayMs: Millis) {
+    this.maxAckDelayMs = maxAckDelayMs;
+  }
+
+  /** When to send an acknowledgement; Infinity if none is pending. */
+  get deadline(): Millis {
+    return this.#deadline;
+  }
+
+  /** Whether the acknowledgement goes only to the senders of the new segments. */
+  get isForSendersOnly(): boolean {
+    return this.maxAckDelayMs > 0 && this.#deadline !== -Infinity;
+  }
+
+  /**
+   * Schedules the acknowledgement of a segment. `slowestRoundTripMs` is called only if needed, and
+   * returns 0 if any round trip is unknown.
+   */
+  schedule(now: Millis, slowestRoundTripMs: () => Millis): void {
+    if (this.#deadline !== Infinity) return;
+    this.#deadline = now +
+      (this.maxAckDelayMs > 0 ? this.maxAckDelayMs : delayMs(slowestRoundTripMs()));
+  }
+
+  /** Makes an acknowledgement to all members due immediately. */
+  scheduleNow(): void {
+    this.#deadline = -Infinity;
+  }
+
+  markSent(): void {
+    this.#deadline = Infinity;
+  }
+}
+
+function delayMs(roundTripMs: Millis): Millis {
+  const delay = roundTripMs * DELAY_FRACTION;
+  return delay < MIN_DELAY_MS ? 0 : Math.min(delay, MAX_DELAY_MS);
+}
+
+const REQUESTS_PER_WINDOW = 4;
+
+/**
+ * Decides when a sender requests an immediate acknowledgement instead of a delayed one.
+ *
+ * It does so when its window is nearly full, when it measures a round trip, and for the first
+ * segment after an idle period, whose loss no later segment would reveal. If a requested
+ * acknowledgement doesn't arrive within a round trip, a datagram was lost.
+ */
+export class ImmediateAckPolicy {
+  readonly #idleMs: Millis;
+  #lastSeq = 0;
+  #sentAt: Millis = -Infinity;
+
+  /** @param idleMs The sender counts as idle after this long without sending. */
+  constructor(idleMs: Millis) {
+    this.#idleMs = idleMs;
+  }
+
+  /**
+   * Returns whether the segments up to `last`, which are being sent, should request an immediate
+   * acknowledgement, and if so records the request. All members have the segments up to `stable`.
+   */
+  shouldRequest(
+    now: Millis,
+    last: number,
+    stable: number,
+    isNearlyFull: boolean,
+    isTimed: boolean,
+  ): boolean {
+    const isAfterIdle = now >= this.#sentAt + this.#idleMs;
+    this.#sentAt = now;
+    const isRequestDue = (last - this.#lastSeq) * REQUESTS_PER_WINDOW >= last - stable;
+    if (!isTimed && !isAfterIdle && !(isNearlyFull && isRequestDue)) return false;
+    this.#lastSeq = last;
+    return true;
+  }
+
+  /** Whether an acknowledgement up to `acknowledged` leaves a request unanswered. */
+  isPending(acknowledged: number): boolean {
+    return acknowledged < this.#lastSeq;
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * Receiver-side flow control. A fast sender can leave a busy process no time to read the other
+ * senders' datagrams, or to send its own. So the process measures the queueing delay in its receive
+ * buffer by sending a probe to itself, and if the delay is long, it advertises one rate limit to
+ * all senders.
+ */
+
+import { sum } from "../../../base/sum.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import { SEGMENT_OVERHEAD_BYTES } from "./datagram_packer.ts";
+import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
+
+/**
+ * The delay is measured at this interval if enough bytes have arrived. A probe times out
+ * eventually.
+ */
+const PROBE_INTERVAL_MS: Millis = 25;
+const MIN_BYTES_PER_PROBE = 20_000;
+const PROBE_TIMEOUT_MS: Millis = 500;
+
+/** Large enough for the probe's text. */
+const PROBE_BYTES = 64;
+
+/** Scheduling causes short delays. Below this delay, no limit is advertised. */
+const BUSY_DELAY_MS: Millis = 4;
+
+/** The limit, as a multiple of the average sender's rate. */
+const LIMIT_FACTOR = 1.5;
+
+/**
+ * The lowest limit, in bytes per millisecond. Below it there would be too little traffic to
+ * measure.
+ */
+export const MIN_RATE_LIMIT = 100;
+
+/** Senders below this fraction of the fastest one's rate are left out of the average. */
+const ACTIVE_SENDER_FRACTION = 1 / 10;
+
+/** The approximate number of samples in the moving averages. */
+const SMOOTHING_SAMPLES = 8;
+
+/** How often a limit is advertised, and how long it stays valid. */
+const ADVERTISE_INTERVAL_MS: Millis = 50;
+export const RATE_LIMIT_TTL_MS: Millis = 400;
+
+export class ReceiveRateLimiter {
+  readonly #outbox: FrameOutbox;
+  readonly #frame = new Frame(0);
+  /**
+   * For each sender, the bytes since the latest measurement, and the average bytes per millisecond.
+   */
+  readonly #bytes: Float64Array;
+  readonly #rates: Float64Array;
+  #totalBytes = 0;
+  #measuredAt: Millis = 0;
+  #probedAt: Millis | null = null;
+  #queueDelayMs: Millis = 0;
+  #advertisedAt: Millis = -Infinity;
+
+  /** The limit for each sender, in bytes per millisecond; Infinity for no limit. */
+  #limit = Infinity;
+
+  constructor(self: ProcessId, size: number, outbox: FrameOutbox) {
+    this.#outbox = outbox;
+    this.#frame.from = this.#frame.probed = self;
+    this.#bytes = new Float64Array(size);
+    this.#rates = new Float64Array(size);
+  }
+
+  /** Counts payloads received from q. */
+  add(q: ProcessId, payloads: readonly Uint8Array[]): void {
+    let bytes = 0;
+    for (let i = 0; i < payloads.length; i++) bytes += payloads[i]!.length + SEGMENT_OVERHEAD_BYTES;
+    this.#bytes[q]! += bytes;
+    this.#totalBytes += bytes;
+  }
+
+  /** Sends a probe and advertises the limit, if they are due. */
+  tick(now: Millis): void {
+    const isProbeDue = this.#totalBytes >= MIN_BYTES_PER_PROBE &&
+      now >= this.#measuredAt + PROBE_INTERVAL_MS;
+    const isWaiting = this.#probedAt !== null && now < this.#probedAt + PROBE_TIMEOUT_MS;
+    if (isProbeDue && !isWaiting) {
+      this.#probedAt = now;
+      this.#frame.kind = FrameKind.size;
+      this.#frame.probedBytes = PROBE_BYTES;
+      this.#outbox.send(this.#frame.from, this.#frame);
+    }
+    if (now > this.#measuredAt + RATE_LIMIT_TTL_MS) this.#limit = Infinity;
+    if (this.#limit === Infinity || now < this.#advertisedAt + ADVERTISE_INTERVAL_MS) return;
+    this.#advertisedAt = now;
+    this.#frame.kind = FrameKind.pace;
+    this.#frame.bytesPerSecond = Math.ceil(1000 * this.#limit);
+    this.#outbox.multicast(this.#frame);
+  }
+
+  /** Handles the returned probe, which has passed through the receive buffer twice. */
+  receiveProbe(now: Millis): void {
+    if (this.#probedAt === null) return;
+    this.#queueDelayMs += ((now - this.#probedAt) / 2 - this.#queueDelayMs) / SMOOTHING_SAMPLES;
+    this.#probedAt = null;
+    const ms = now - this.#measuredAt;
+    const average = this.#averageRate(ms);
+    this.#measuredAt = now;
+    this.#totalBytes = 0;
+    this.#bytes.fill(0);
+    // After a pause, the measured rates are too low.
+    const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && ms <= RATE_LIMIT_TTL_MS;
+    this.#limit = isBusy ? Math.max(MIN_RATE_LIMIT, LIMIT_FACTOR * average) : Infinity;
+  }
+
+  /**
+   * Updates the rates with the bytes of the last `ms` milliseconds, and returns the average
+   * sender's rate.
+   */
+  #averageRate(ms: Millis): number {
+    const rates = this.#rates;
+    for (let q = 0; q < rates.length; q++) {
+      rates[q]! += (this.#bytes[q]! / Math.max(1, ms) - rates[q]!) / SMOOTHING_SAMPLES;
+    }
+    const fastest = Math.max(...rates);
+    const senders = rates.filter((rate) => rate >= ACTIVE_SENDER_FRACTION * fastest);
+    return sum(senders) / senders.length;
+  }
+}

@@ -1,0 +1,267 @@
+/**
+ * The receiving end of one sender's stream: it reorders segments, drops duplicates, and requests
+ * missing segments with negative acknowledgements (NACKs).
+ */
+
+import { BUFFER_COVERAGE, TRANSPORT_COVERAGE } from "../coverage.ts";
+import type { GroupLimits } from "../limits.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import { isWorthSecondCopy, SECOND_COPY_DELAY_MS } from "./recent_repairs.ts";
+import type { RttEstimator } from "./rtt_estimator.ts";
+import { SegmentBuffer } from "./segment_buffer.ts";
+
+/** Receives each sender's segments in FIFO order, exactly once. */
+export interface SegmentHandler {
+  /**
+   * Whether the sender's next segment can be accepted. Until it can, the sender gets no
+   * acknowledgement, and its window fills up.
+   */
+  hasRoom(sender: ProcessId): boolean;
+  accept(sender: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void;
+}
+
+/** A `SegmentHandler` for a single sender. */
+export interface SegmentConsumer {
+  hasRoom(): boolean;
+  take(seq: number, time: number, kind: number, payload: Uint8Array): void;
+}
+
+/**
+ * Limits the buffered segments that are handed over in one turn, while the socket isn't being read.
+ */
+const MAX_SEGMENTS_PER_TURN = 512;
+
+/**
+ * A range of segments that were missing when a later one became known. Some may have arrived since.
+ */
+interface Gap {
+  readonly first: number;
+  last: number;
+  readonly since: Millis;
+  /** When to request the segments that are still missing. */
+  nackAt: Millis;
+  /** When the gap was last requested. */
+  nackedAt: Millis;
+  /** Whether the next request is the second copy of the first one, rather than a retry. */
+  isCopyDue: boolean;
+}
+
+/**
+ * A gap is requested after a short delay, since its segments may only have been reordered, and
+ * again if nothing arrives within a round trip.
+ */
+export class IncomingStream {
+  readonly #reorderLimit: number;
+  readonly #maxGaps: number;
+  readonly #consumer: SegmentConsumer;
+  readonly #roundTrip: RttEstimator;
+  readonly #nacksTwice: boolean;
+  /** Segments that arrived out of order. */
+  readonly #reorderBuffer: SegmentBuffer;
+  #received = 0;
+  /** The highest segment known to exist. Every segment up to it has arrived or is in a gap. */
+  #highest = 0;
+  /** In sequence order. */
+  #gaps: Gap[] = [];
+  /** Whether the consumer had no room for the next segment, so that segments have been dropped. */
+  #isFull = false;
+  /** Whether more buffered segments are ready than one turn hands over. */
+  #hasBacklog = false;
+  /** The number of repeated requests since a new segment arrived. */
+  #nackRetries = 0;
+
+  /** @param nacksTwice Whether a gap's first request is sent twice when that is worthwhile. */
+  constructor(
+    { reorderLimit, gapLimit }: GroupLimits,
+    roundTrip: RttEstimator,
+    consumer: SegmentConsumer,
+    nacksTwice = false,
+  ) {
+    this.#reorderLimit = reorderLimit;
+    this.#maxGaps = gapLimit;
+    this.#roundTrip = roundTrip;
+    this.#consumer = consumer;
+    this.#nacksTwice = nacksTwice;
+    this.#reorderBuffer = new SegmentBuffer(reorderLimit);
+  }
+
+  /**
+   * Handles a segment. Returns false for a duplicate, which means that the sender missed an
+   * acknowledgement.
+   */
+  receive(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): boolean {
+    if (seq <= this.#received) return false;
+    if (seq > this.#highest) {
+      this.noteExists(seq - 1, now);
+      this.#highest = seq;
+    } else this.#classifyLateArrival(seq, now);
+    if (seq > this.#received + 1) {
+      this.#buffer(seq, time, kind, payload, now);
+    } else if (this.#hasRoom()) {
+      this.#reorderBuffer.drop(seq); // It may have been buffered while the consumer was full.
+      this.#take(seq, time, kind, payload);
+      this.#drainBuffer();
+    }
+    return true;
+  }
+
+  isMissing(seq: number): boolean {
+    return seq > this.#received && !this.#reorderBuffer.has(seq);
+  }
+
+  /** Records that the segments up to `seq` exist. */
+  noteExists(seq: number, now: Millis): void {
+    if (seq <= this.#highest) return;
+    this.#addGap(this.#highest + 1, seq, now, now + this.#roundTrip.reorderingMs);
+    this.#highest = seq;
+  }
+
+  /**
+   * Continues after the consumer was full or the per-turn limit was reached. Returns whether it
+   * could.
+   */
+  resume(now: Millis): boolean {
+    if (this.#hasBacklog) {
+      this.#drainBuffer();
+      return true;
+    }
+    if (!this.#isFull || !this.#consumer.hasRoom()) return false;
+    this.#isFull = false;
+    this.#nackRetries = 0;
+    BUFFER_COVERAGE.resumed.hit();
+    this.#drainBuffer();
+    this.#gaps = [];
+    const last = this.#highest;
+    this.#highest = this.#received;
+    this.noteExists(last, now);
+    return true;
+  }
+
+  /** When the next request is due; Infinity if nothing is missing. */
+  get deadline(): Millis {
+    if (this.#hasBacklog) return -Infinity;
+    let deadline = Infinity;
+    for (const { last, nackAt } of this.#gaps) {
+      if (last > this.#received && nackAt < deadline) deadline = nackAt;
+    }
+    return deadline;
+  }
+
+  /**
+   * Appends the ranges to request now to `missing`, as pairs of first and last. Returns how many of
+   * them are requested for the first time.
+   */
+  collectNacks(now: Millis, missing: number[]): number {
+    let firstRequests = 0;
+    const maxLength = 2 * this.#maxGaps;
+    const kept: Gap[] = [];
+    let isRepeated = false;
+    for (const gap of this.#gaps) {
+      if (gap.last <= this.#received) continue;
+      kept.push(gap);
+      if (now < gap.nackAt || missing.length >= maxLength) continue;
+      const before = missing.length;
+      const next = this.#appendMissing(gap, missing, maxLength);
+      if (next <= gap.last && missing.length >= maxLength) {
+        // The rest is left for the next request.
+        kept.push({ ...gap, first: next });
+        gap.last = next - 1;
+      } else if (next > gap.last && missing.length === before) {
+        kept.pop(); // The gap has been filled.
+        continue;
+      }
+      const isFirst = gap.nackedAt === -Infinity;
+      if (isFirst) {
+        firstRequests += (missing.length - before) / 2;
+        TRANSPORT_COVERAGE.nackSent.hit();
+      } else if (!gap.isCopyDue) isRepeated = true;
+      if (!gap.isCopyDue) gap.nackedAt = now;
+      gap.isCopyDue = isFirst && this.#nacksTwice &&
+        isWorthSecondCopy(this.#highest - gap.last, this.#roundTrip);
+      const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#nackRetries + 1 : 0);
+      gap.nackAt = now + (gap.isCopyDue ? SECOND_COPY_DELAY_MS : timeoutMs);
+    }
+    this.#gaps = kept;
+    if (missing.length >= maxLength) TRANSPORT_COVERAGE.gapsLeftOver.hit();
+    if (!isRepeated) return firstRequests;
+    TRANSPORT_COVERAGE.nackRepeated.hit();
+    this.#nackRetries++;
+    return firstRequests;
+  }
+
+  /** Appends a gap's missing ranges, and returns the first segment that wasn't examined. */
+  #appendMissing({ first, last }: Gap, missing: number[], maxLength: number): number {
+    // Segments that are too far ahead would be dropped on arrival.
+    const end = Math.min(last, this.#received + this.#reorderLimit);
+    let seq = Math.max(first, this.#received + 1);
+    for (; seq <= end && missing.length < maxLength; seq++) {
+      if (this.#reorderBuffer.has(seq)) continue;
+      const start = seq;
+      while (seq < end && !this.#reorderBuffer.has(seq + 1)) seq++;
+      missing.push(start, seq);
+    }
+    return seq;
+  }
+
+  #addGap(first: number, last: number, since: Millis, nackAt: Millis): void {
+    while (this.#gaps.length > 0 && this.#gaps[0]!.last <= this.#received) this.#gaps.shift();
+    this.#gaps.push({ first, last, since, nackAt, nackedAt: -Infinity, isCopyDue: false });
+  }
+
+  /**
+   * Classifies a missing segment that has arrived as reordered or repaired, to tune the reordering
+   * window.
+   */
+  #classifyLateArrival(seq: number, now: Millis): void {
+    const gap = this.#gaps.find(({ first, last }) => first <= seq && seq <= last);
+    if (gap === undefined || this.#reorderBuffer.has(seq)) return;
+    const isRepair = gap.nackedAt !== -Infinity && !this.#roundTrip.isTooEarly(now - gap.nackedAt);
+    const isSpurious = !isRepair && gap.nackedAt !== -Infinity;
+    if (isSpurious) TRANSPORT_COVERAGE.nackSpurious.hit();
+    this.#roundTrip.onGapFilled(isRepair ? 0 : now - gap.since, isSpurious, now);
+  }
+
+  #buffer(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {
+    if (seq > this.#received + this.#reorderLimit) {
+      BUFFER_COVERAGE.beyondAhead.hit();
+      // It will be requested once it fits into the buffer.
+      const gap = this.#gaps.at(-1);
+      if (gap?.last === seq - 1) gap.last = seq;
+      else if (gap === undefined || gap.last < seq) {
+        this.#addGap(seq, seq, now, now + this.#roundTrip.timeoutMs());
+      }
+      return;
+    }
+    if (!this.#reorderBuffer.has(seq)) this.#nackRetries = 0;
+    this.#reorderBuffer.put(this.#received + 1, seq, time, kind, payload);
+  }
+
+  /** Hands over the buffered segments that are now in sequence. */
+  #drainBuffer(): void {
+    const reorderBuffer = this.#reorderBuffer;
+    const end = this.#received + MAX_SEGMENTS_PER_TURN;
+    this.#hasBacklog = false;
+    for (let seq = this.#received + 1; reorderBuffer.has(seq) && this.#hasRoom(); seq++) {
+      if (seq > end) {
+        this.#hasBacklog = true;
+        return;
+      }
+      const payload = reorderBuffer.payloadAt(seq);
+      reorderBuffer.drop(seq);
+      this.#take(seq, reorderBuffer.timeAt(seq), reorderBuffer.kindAt(seq), payload);
+    }
+  }
+
+  #take(seq: number, time: number, kind: number, payload: Uint8Array): void {
+    this.#received = seq;
+    this.#nackRetries = 0;
+    this.#consumer.take(seq, time, kind, payload);
+  }
+
+  #hasRoom(): boolean {
+    if (this.#consumer.hasRoom()) return true;
+    this.#isFull = true;
+    BUFFER_COVERAGE.noRoom.hit();
+    return false;
+  }
+}

@@ -1,0 +1,146 @@
+/** The transport's state for one other member. */
+
+import type { IncomingStream } from "./incoming_stream.ts";
+import type { Millis } from "../../../base/process.ts";
+import { RecentRepairs } from "./recent_repairs.ts";
+import type { RttEstimator } from "./rtt_estimator.ts";
+
+/** A first round-trip sample above this is measured again. */
+const SLOW_MS: Millis = 1000;
+
+/** The number of hellos in a handshake. */
+const FIRST_SAMPLES = 4;
+
+/**
+ * Each unsuccessful attempt doubles the delay before the next, so a member that replies but can't
+ * help isn't asked again as fast as it replies.
+ */
+export class MemberLink {
+  readonly roundTrip: RttEstimator;
+  /** The member's own segments. */
+  readonly incoming: IncomingStream;
+
+  /** Whether the member has requested an acknowledgement. */
+  isReplyOwed = false;
+  /** Whether the member has sent segments that haven't been acknowledged to it. */
+  isAckPending = false;
+  /** The segments that the member has requested, as pairs of first and last. */
+  requested: number[] = [];
+
+  /** The highest segment that the member has ever requested. */
+  highestRequested = 0;
+  /** When to send the next batch of requested segments. */
+  repairAt: Millis = Infinity;
+  /**
+   * The last segment retransmitted to the member and when, and the bytes retransmitted since it
+   * last caught up.
+   */
+  repaired = 0;
+  repairedAt: Millis = -Infinity;
+  repairedBytes = 0;
+  /** The number of segments retransmitted to the member. */
+  repairCount = 0;
+  readonly recentRepairs: RecentRepairs;
+
+  /** When the retransmission timer expires. */
+  resendAt: Millis = Infinity;
+  /** Since when the member has owed an acknowledgement. */
+  owedSince: Millis = Infinity;
+  /** The number of timeouts since the member's acknowledgement last advanced. */
+  resends = 0;
+  /**
+   * Whether the acknowledgement of the timed segment will be a valid sample: nothing has been
+   * retransmitted to the member since (Karn's rule).
+   */
+  isTimed = false;
+  /**
+   * Whether the timed segment is unacknowledged, and a retransmission has made its sample
+   * ambiguous.
+   */
+  isSampleAmbiguous = false;
+  /** The number of consecutive samples that were both ambiguous and late. */
+  ambiguousSamples = 0;
+
+  /** Whether the latest reply was so late that the round trip has to be measured again. */
+  needsRemeasuring = false;
+
+  /** The send time of the latest hello that the member has answered. */
+  helloAt: Millis = -Infinity;
+
+  /**
+   * When an unusually slow hello was answered, until a later hello confirms it; otherwise Infinity.
+   */
+  slowSampleAt: Millis = Infinity;
+
+  #sampleCount = 0;
+  #sampledAt: Millis = -Infinity;
+
+  /** When to probe the member for its acknowledgements, if a delivery waits for them. */
+  probeAt: Millis = Infinity;
+  /** The number of probes since the member last sent new information. */
+  probes = 0;
+
+  constructor(roundTrip: RttEstimator, incoming: IncomingStream) {
+    this.roundTrip = roundTrip;
+    this.incoming = incoming;
+    this.recentRepairs = new RecentRepairs(roundTrip);
+  }
+
+  /**
+   * Records a round-trip time measured by a hello, unless a later hello has already been answered.
+   * Delayed hellos and their replies can be reordered.
+   */
+  sample(ms: Millis, now: Millis): void {
+    if (now - ms < this.helloAt) return;
+    this.helloAt = now - ms;
+    const { roundTrip } = this;
+    const { isMeasured } = roundTrip;
+    const isSlow = ms > (isMeasured ? roundTrip.timeoutMs() : SLOW_MS);
+    // A process may have been paused. Only a new hello shows whether the path is that slow; those
+    // already in flight don't.
+    const isUnconfirmed = isSlow && this.helloAt < this.slowSampleAt;
+    this.needsRemeasuring = isUnconfirmed && this.slowSampleAt === Infinity;
+    this.slowSampleAt = isUnconfirmed ? Math.min(this.slowSampleAt, now) : Infinity;
+    if (isUnconfirmed && isMeasured) return;
+    // The estimator expects one sample per round trip, but the first few samples are all used.
+    if (this.#sampleCount >= FIRST_SAMPLES && this.helloAt < this.#sampledAt) return;
+    this.#sampleCount++;
+    this.#sampledAt = now;
+    roundTrip.sample(ms);
+  }
+
+  /** Records the retransmission of `count` segments, up to number `last`. */
+  noteRepair(last: number, count: number, bytes: number, now: Millis): void {
+    this.repaired = last;
+    this.repairedAt = now;
+    this.repairedBytes += bytes;
+    this.repairCount += count;
+  }
+
+  /**
+   * Returns and clears `needsRemeasuring`. A late reply can mean a longer round trip, a lost
+   * earlier reply or a paused process, and another hello distinguishes them.
+   */
+  takeRemeasureRequest(): boolean {
+    const { needsRemeasuring } = this;
+    this.needsRemeasuring = false;
+    return needsRemeasuring;
+  }
+
+  /** The earliest of the link's timers; Infinity if none is set. */
+  get deadline(): Millis {
+    const { incoming, recentRepairs, repairAt, resendAt, probeAt } = this;
+    return Math.min(incoming.deadline, recentRepairs.deadline, repairAt, resendAt, probeAt);
+  }
+
+  /** Call this when the member has sent new information, or is no longer awaited. */
+  stopProbing(): void {
+    this.probeAt = Infinity;
+    this.probes = 0;
+  }
+
+  /** Call this when another frame has already requested a reply. */
+  postponeProbe(now: Millis): void {
+    if (this.probeAt !== Infinity) this.probeAt = now + this.roundTrip.timeoutMs(this.probes);
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Pacing: spreads a stream's datagrams over time, so that bursts don't overflow a buffer on the
+ * path.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+
+/**
+ * Bytes are sent in quanta of this duration. Timers are no finer, and a quantum fills whole
+ * datagrams.
+ */
+const QUANTUM_MS: Millis = 2;
+
+/** A backlog of this size fills the largest datagram, so it isn't held back for coalescing. */
+const FULL_DATAGRAM_BYTES = 16_000;
+
+/** A sender whose timer fired late may catch up on this much time. */
+const MAX_CATCH_UP_MS: Millis = 6;
+
+/** A token bucket, with credit in bytes. */
+export class Pacer {
+  readonly #burstBytes: number;
+  #rate = Infinity;
+  #credit = 0;
+  #refilledAt: Millis = -Infinity;
+
+  /** Whether the sender had a backlog. Only an idle sender may send a burst. */
+  isBusy = false;
+
+  /** When bytes were last sent, and how long later bytes are held back to be coalesced. */
+  #sentAt: Millis = -Infinity;
+  coalesceMs: Millis = 0;
+  /** Whether the queued bytes are only held back to be coalesced. */
+  isCoalescing = false;
+
+  /** @param burstBytes The size of a burst after an idle period. */
+  constructor(burstBytes: number) {
+    this.#burstBytes = burstBytes;
+  }
+
+  get quantumBytes(): number {
+    return QUANTUM_MS * this.#rate;
+  }
+
+  /**
+   * Sets the rate in bytes per millisecond, and returns how many bytes may be sent now. Returns 0
+   * until the credit covers a quantum, or all of `waitingBytes`.
+   */
+  allow(rate: number, waitingBytes: number, now: Millis): number {
+    this.#rate = rate;
+    if (rate === Infinity) return Infinity;
+    const maxCredit = Math.max(this.isBusy ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
+    this.#credit = Math.min(this.#credit + (now - this.#refilledAt) * rate, maxCredit);
+    this.#refilledAt = now;
+    this.isCoalescing = now < this.#sentAt + this.coalesceMs && waitingBytes < FULL_DATAGRAM_BYTES;
+    if (this.isCoalescing) return 0;
+    // One byte of slack, because the clock may be too coarse to add it.
+    return this.#credit + 1 >= this.#nextQuantum(waitingBytes) ? this.#credit + 1 : 0;
+  }
+
+  spend(bytes: number): void {
+    if (this.#rate === Infinity) return;
+    this.#credit -= bytes;
+    this.#sentAt = this.#refilledAt;
+  }
+
+  /** Returns when the next quantum of `waitingBytes` may be sent. */
+  readyAt(waitingBytes: number): Millis {
+    if (this.#rate === Infinity) return -Infinity;
+    const readyAt = this.#refilledAt +
+      Math.max(0, this.#nextQuantum(waitingBytes) - this.#credit) / this.#rate;
+    return waitingBytes < FULL_DATAGRAM_BYTES
+      ? Math.max(readyAt, this.#sentAt + this.coalesceMs)
+      : readyAt;
+  }
+
+  #nextQuantum(waitingBytes: number): number {
+    return Math.min(waitingBytes, this.quantumBytes);
+  }
+}

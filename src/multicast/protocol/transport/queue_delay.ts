@@ -1,0 +1,78 @@
+/** The queueing delay samples of one round, from which the congestion control detects a queue. */
+
+import type { Millis } from "../../../base/process.ts";
+
+/**
+ * The delay threshold is an eighth of the round-trip time, clamped to 4 to 16 ms (RFC 9406, section
+ * 4.2).
+ */
+const THRESHOLD_FRACTION = 1 / 8;
+export const MIN_QUEUE_DELAY_MS: Millis = 4;
+const MAX_THRESHOLD_MS: Millis = 16;
+
+/**
+ * With jitter, a round's minimum exceeds the long-term minimum, so the threshold grows by this
+ * fraction of the spread.
+ */
+const JITTER_FRACTION = 1 / 4;
+
+/** Fewer samples don't show a queue: a single one may have been delayed by scheduling. */
+const MIN_SAMPLES = 3;
+
+/** On a slow path, each datagram waits for the transmission of the one or two before it. */
+const SERIALIZATION_BYTES = 2500;
+
+export class QueueDelaySamples {
+  #longestMs: Millis = 0;
+
+  count = 0;
+  /** The minimum queueing delay; Infinity without samples. */
+  shortestMs: Millis = Infinity;
+  /**
+   * The path's queue-free capacity: the bytes in flight at the minimum delay, less the queued
+   * bytes. It is kept across rounds.
+   */
+  capacityBytes = 0;
+
+  /** Whether another batch of samples is complete. */
+  get isBatchComplete(): boolean {
+    return this.count % MIN_SAMPLES === 0;
+  }
+
+  /** Adds a queueing delay of `ms`, measured with `inFlightBytes` in flight. */
+  add(ms: Millis, inFlightBytes: number, roundTripMs: Millis): void {
+    this.count++;
+    this.#longestMs = Math.max(this.#longestMs, ms);
+    if (ms >= this.shortestMs) return;
+    this.shortestMs = ms;
+    this.capacityBytes = inFlightBytes * roundTripMs / (roundTripMs + ms);
+  }
+
+  /**
+   * Whether even the minimum delay exceeds the threshold.
+   *
+   * @param bufferedMs The delay above which the receiver's own buffer overflows.
+   * @param rate The delivery rate, in bytes per millisecond.
+   */
+  indicatesQueue(roundTripMs: Millis, bufferedMs: Millis, rate: number): boolean {
+    if (this.count < MIN_SAMPLES || this.shortestMs === Infinity) return false;
+    const thresholdMs = Math.max(
+      MIN_QUEUE_DELAY_MS,
+      Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, bufferedMs),
+    ) +
+      Math.min(SERIALIZATION_BYTES / rate, MAX_THRESHOLD_MS);
+    const spreadMs = this.#longestMs - this.shortestMs;
+    return this.shortestMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
+  }
+
+  /** Discards the delays so far, but keeps counting. */
+  resetDelays(): void {
+    this.shortestMs = Infinity;
+    this.#longestMs = 0;
+  }
+
+  startRound(): void {
+    this.resetDelays();
+    this.count = 0;
+  }
+}

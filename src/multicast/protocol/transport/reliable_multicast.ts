@@ -1,0 +1,549 @@
+/**
+ * Reliable FIFO multicast within a fixed group, over a network that loses, duplicates and reorders
+ * datagrams.
+ *
+ * Each process numbers its segments 1, 2, 3... in one stream to all members. A receiver accepts
+ * each stream's segments in order, exactly once. Every frame carries a vector of cumulative
+ * acknowledgements, one per stream. Three mechanisms recover from the loss of any frame:
+ *
+ * - **NACK**: a receiver that detects a gap requests all missing segments from their sender
+ *   (negative acknowledgement);
+ * - **timeout**: a sender that gets no acknowledgement within the retransmission timeout resends
+ *   the first unacknowledged segments, and requests a reply;
+ * - **probe**: a process that needs another's acknowledgements requests them. This repairs a lost
+ *   acknowledgement between two receivers, which the sender can't detect.
+ *
+ * See Chang and Maxemchuk 1984 for negative acknowledgements, and Birman and Joseph 1987 for
+ * stability.
+ *
+ * Methods by role: `receive` is input, `multicast` and `acknowledge` are commands, `tick` does the
+ * work that is due, and `deadline` says when to call it next.
+ */
+
+import { PathMtuDiscovery } from "./path_mtu.ts";
+import { ReceiveRateLimiter } from "./flow_control.ts";
+import { IncomingStream, type SegmentHandler } from "./incoming_stream.ts";
+import type { AckMatrix } from "../ack_matrix.ts";
+import { MemberLink } from "./member_link.ts";
+import { RttEstimator } from "./rtt_estimator.ts";
+import { RttSampler } from "./rtt_sampler.ts";
+import { OutgoingStream } from "./outgoing_stream.ts";
+import { FecSender, LossReporter } from "./fec.ts";
+import { type RepairOutbox, Retransmitter } from "./retransmitter.ts";
+import type { RetainedSegments } from "./retained_segments.ts";
+import type { PathState } from "../../../base/path_state.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import { GROUP_LIMITS, type PathOptions } from "../limits.ts";
+import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
+import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
+
+/**
+ * Queue slots reserved for `order` segments: enough for the positions of 200 processes, at 32 per
+ * segment.
+ */
+const RESERVED_SLOTS = 8;
+
+/**
+ * A member that has acknowledged nothing for this many timeouts gets a retransmission, even if
+ * later segments could have revealed its gaps.
+ */
+const MAX_POSTPONED_TIMEOUTS = 3;
+
+/** After this many timeouts, the backoff is far above its initial value. */
+const MANY_RESENDS = 4;
+
+/** One process's transport to all other members. */
+export class ReliableMulticast {
+  readonly #self: ProcessId;
+  readonly #size: number;
+  readonly #ackMatrix: AckMatrix;
+  readonly #outbox: FrameOutbox;
+  readonly #frame: Frame;
+  readonly #pathMtus: PathMtuDiscovery;
+  /** These three are null if some member doesn't understand their datagrams. */
+  readonly #rateLimiter: ReceiveRateLimiter | null;
+  readonly #lossReporter: LossReporter | null;
+  readonly #fec: FecSender | null;
+  readonly #datagramBytes: number;
+  readonly #rttSampler: RttSampler;
+  readonly #outgoing: OutgoingStream;
+  readonly #ackTimer: AckTimer;
+  readonly #immediateAcks: ImmediateAckPolicy;
+  readonly #links: readonly MemberLink[];
+  readonly #retransmitter: Retransmitter;
+  readonly #retained: RetainedSegments | null;
+
+  /** The arguments of the current call. */
+  #handler: SegmentHandler = NULL_HANDLER;
+  #now: Millis = 0;
+  #clock = 0;
+  #flags = 0;
+
+  #needsTick = false;
+  /** Whether a segment has been accepted since the last acknowledgement to all members. */
+  #hasNewAcks = false;
+
+  /**
+   * @param maxAckDelayMs The same at all members; 0 if deliveries depend on acknowledgements.
+   * @param retained Keeps unstable segments for a flush; null if no flush will need them.
+   */
+  constructor(
+    self: ProcessId,
+    size: number,
+    ackMatrix: AckMatrix,
+    outbox: FrameOutbox,
+    maxAckDelayMs: Millis = 0,
+    limits = GROUP_LIMITS,
+    retained: RetainedSegments | null = null,
+    { fragmentBytes, datagramBytes = fragmentBytes, largerDatagrams = [], isLocal = false }:
+      PathOptions = { fragmentBytes: Infinity },
+  ) {
+    this.#self = self;
+    this.#size = size;
+    this.#ackMatrix = ackMatrix;
+    this.#outbox = outbox;
+    this.#frame = new Frame(size);
+    this.#frame.kind = FrameKind.data;
+    this.#pathMtus = new PathMtuDiscovery(self, size, outbox, largerDatagrams);
+    this.#datagramBytes = datagramBytes;
+    const supportsNotices = largerDatagrams.length > 0;
+    this.#rateLimiter = supportsNotices ? new ReceiveRateLimiter(self, size, outbox) : null;
+    this.#lossReporter = supportsNotices ? new LossReporter(self, size, outbox) : null;
+    this.#fec = supportsNotices ? new FecSender(self, size, outbox) : null;
+    this.#frame.from = self;
+    this.#ackTimer = new AckTimer(maxAckDelayMs);
+    this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
+    this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
+    this.#retained = retained;
+    this.#outgoing = new OutgoingStream(self, size, limits, fragmentBytes, isLocal);
+    // With FEC, second copies would add little, and a loss report would count each one as a
+    // datagram that was only late.
+    const sendsTwice = this.#fec === null;
+    const repairOutbox: RepairOutbox = {
+      header: (flags) => this.#header(flags),
+      send: (q, frame) => this.#send(q, frame),
+    };
+    const delaysAcks = maxAckDelayMs > 0;
+    this.#retransmitter = new Retransmitter(
+      this.#outgoing,
+      this.#pathMtus,
+      limits,
+      repairOutbox,
+      delaysAcks,
+      sendsTwice,
+    );
+    this.#links = Array.from({ length: size }, (_, q) => {
+      const consumer = {
+        hasRoom: () => this.#handler.hasRoom(q),
+        take: (seq: number, time: number, kind: number, payload: Uint8Array) =>
+          this.#accept(q, seq, time, kind, payload),
+      };
+      const roundTrip = new RttEstimator();
+      return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, consumer, sendsTwice));
+    });
+  }
+
+  /** Whether the send window has room. If not, a multicast segment is queued. */
+  get writable(): boolean {
+    return this.#outgoing.writable;
+  }
+
+  /**
+   * The number of segments that can be queued, regardless of the window. A few slots are reserved
+   * for the `order` segments that precede a message.
+   */
+  get room(): number {
+    return this.#outgoing.room - RESERVED_SLOTS;
+  }
+
+  /** Adds to `to` the processes whose acknowledgements keep the window closed. */
+  collectAwaited(to: ProcessId[]): void {
+    if (!this.#outgoing.isBlocked) return;
+    for (let q = 0; q < this.#size; q++) {
+      if (this.#ackMatrix.acknowledged(q, this.#self) <= this.#outgoing.stable) to.push(q);
+    }
+  }
+
+  /**
+   * Records a round-trip time to q that a hello has measured.
+   *
+   * @param oneWayMs The forward delay, plus the offset between the two clocks.
+   */
+  sampleRoundTrip(q: ProcessId, ms: Millis, oneWayMs: Millis, now: Millis): void {
+    this.#links[q]!.sample(ms, now);
+    this.#outgoing.sample(q, ms, oneWayMs, now);
+    // The window may be open now, or the path has to be measured again.
+    if (this.#outgoing.hasUnsent || this.#links[q]!.needsRemeasuring) this.#needsTick = true;
+  }
+
+  /** Whether another hello should measure the path to q now. */
+  shouldMeasure(q: ProcessId, now: Millis): boolean {
+    return this.#links[q]!.takeRemeasureRequest() || this.#outgoing.startSample(q, now);
+  }
+
+  /**
+   * Handles a frame of one of the `PATH_KINDS`, or a frame from this process itself. A process only
+   * sends size probes to itself, so this returns false for its other frames.
+   */
+  receivePathFrame(frame: Frame, now: Millis): boolean {
+    const { kind, from: q } = frame;
+    if (q === this.#self) {
+      if (kind === FrameKind.size) this.#rateLimiter?.receiveProbe(now);
+      return kind === FrameKind.size;
+    }
+    if (kind === FrameKind.size) this.#pathMtus.to(q).confirm(frame.probedBytes, now);
+    if (kind === FrameKind.pace) this.#outgoing.applyRateLimit(q, frame.bytesPerSecond / 1000, now);
+    if (kind === FrameKind.lost) this.#fec?.receiveLossReport(q, frame.lostRate, now);
+    return true;
+  }
+
+  /** The number of retransmitted segments. */
+  get retransmitted(): number {
+    return this.#retransmitter.count;
+  }
+
+  /** The retransmission timeout towards q. */
+  timeoutMs(q: ProcessId): Millis {
+    return this.#links[q]!.roundTrip.timeoutMs();
+  }
+
+  /** The largest of the minimum round-trip times to the members; 0 if none is measured. */
+  get roundTripMs(): Millis {
+    let slowest = 0;
+    for (const { roundTrip } of this.#links) {
+      if (roundTrip.isMeasured) slowest = Math.max(slowest, roundTrip.shortestMs);
+    }
+    return slowest;
+  }
+
+  /** The paths to all members, by number; null for this process itself. */
+  get paths(): (PathState | null)[] {
+    return this.#links.map(({ roundTrip, repairCount }, q) => {
+      if (q === this.#self) return null;
+      const repairRate = repairCount / Math.max(1, this.#outgoing.transmitted);
+      return {
+        roundTripMs: roundTrip.isMeasured ? roundTrip.shortestMs : null,
+        bytesPerSecond: this.#outgoing.bytesPerSecond(q, this.#now),
+        lostRate: Math.max(repairRate, this.#fec?.lostRate(q) ?? 0),
+        datagramBytes: this.#pathMtus.to(q).bytes,
+        limitedBy: this.#outgoing.windowTo(q).limitedBy,
+      };
+    });
+  }
+
+  /** Returns how many of a message's remaining bytes go into the next segment. */
+  nextFragmentBytes(payloadBytes: number): number {
+    return this.#outgoing.nextFragmentBytes(payloadBytes);
+  }
+
+  /**
+   * Queues a segment and returns its sequence number. The payload must not change afterwards. The
+   * segment is sent by the next tick that finds room in the window, batched with everything else
+   * that is due.
+   *
+   * @throws {RangeError} A million segments are queued.
+   */
+  multicast(time: number, kind: number, payload: Uint8Array): number {
+    const seq = this.#outgoing.push(time, kind, payload);
+    this.#retained?.retain(this.#self, seq, kind, payload);
+    this.#ackMatrix.multicasted(seq);
+    this.#needsTick = true;
+    return seq;
+  }
+
+  /**
+   * Acknowledges any new segments to all members, and discards the stable ones. Call it
+   * periodically.
+   */
+  collectGarbage(): void {
+    if (this.#hasNewAcks) this.acknowledge();
+    for (let p = 0; p < this.#size; p++) this.#retained?.discardUpTo(p, this.#ackMatrix.stable(p));
+  }
+
+  /** Makes the next tick send the current clock, acknowledgements and flags to all members. */
+  acknowledge(): void {
+    this.#ackTimer.scheduleNow();
+    this.#needsTick = true;
+  }
+
+  /**
+   * Handles a data frame. Returns false, and changes nothing, if the frame acknowledges a segment
+   * that was never sent, which no member of this run does.
+   */
+  receive(frame: Frame, now: Millis, handler: SegmentHandler): boolean {
+    const q = frame.from;
+    if (frame.acks[this.#self]! > this.#outgoing.transmitted) return false;
+    this.#handler = handler;
+    this.#now = now;
+    const link = this.#links[q]!;
+    const acknowledgedBefore = this.#ackMatrix.acknowledged(q, this.#self);
+    if (this.#ackMatrix.merge(q, frame.acks, frame.sent, frame.clock)) link.stopProbing();
+    if (this.#ackMatrix.acknowledged(q, this.#self) > acknowledgedBefore) this.#handleAck(q);
+    this.#receiveSegments(frame, link);
+    this.#ackMatrix.applyPendingClock(q);
+    const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
+    if (frame.gaps.length > 0) {
+      this.#retransmitter.receiveNack(q, link, acknowledged, frame.gaps, now);
+    }
+    if (frame.flags & FrameFlag.replyRequested) link.isReplyOwed = true;
+    this.#needsTick = true; // Any frame may enable a delivery or open the window.
+    return true;
+  }
+
+  /** Handles a parity frame, with the segments that it has recovered. */
+  receiveParity(frame: Frame, now: Millis, handler: SegmentHandler): void {
+    this.#handler = handler;
+    this.#now = now;
+    this.#receiveSegments(frame, this.#links[frame.from]!);
+    this.#ackMatrix.applyPendingClock(frame.from);
+    this.#needsTick = true;
+  }
+
+  /**
+   * Continues the streams for which the handler had no room. Returns whether any could continue.
+   */
+  resume(now: Millis, handler: SegmentHandler): boolean {
+    this.#handler = handler;
+    this.#now = now;
+    let hasResumed = false;
+    for (const { incoming } of this.#links) {
+      if (incoming.resume(now)) hasResumed = true;
+    }
+    return hasResumed;
+  }
+
+  /** When to call `tick` next: -Infinity for "at the end of this turn". */
+  get deadline(): Millis {
+    if (this.#needsTick) return -Infinity;
+    let deadline = Math.min(
+      this.#ackTimer.deadline,
+      this.#outgoing.deadline,
+      this.#pathMtus.deadline,
+      this.#fec?.deadline ?? Infinity,
+    );
+    for (let q = 0; q < this.#size; q++) deadline = Math.min(deadline, this.#links[q]!.deadline);
+    return deadline;
+  }
+
+  /**
+   * Sends the frames that are due.
+   *
+   * @param clock The logical time that frames announce.
+   * @param awaited The processes whose acknowledgements this one needs to proceed.
+   */
+  tick(now: Millis, clock: number, done: boolean, awaited: readonly ProcessId[]): void {
+    this.#needsTick = false;
+    this.#now = now;
+    this.#clock = clock;
+    this.#flags = done ? FrameFlag.done : 0;
+    this.#transmit();
+    if (this.#fec !== null && now >= this.#fec.deadline) {
+      this.#fec.tick(this.#outgoing.announcedClock(clock), now);
+    }
+    for (let q = 0; q < this.#size; q++) {
+      if (q !== this.#self) this.#tickLink(q, this.#links[q]!);
+    }
+    this.#rateLimiter?.tick(now);
+    this.#pathMtus.probe(now, (q, probes) => this.#links[q]!.roundTrip.timeoutMs(probes));
+    for (const q of awaited) this.#probe(q);
+    for (const link of this.#links) {
+      if (link.probeAt <= now) link.stopProbing(); // No longer awaited.
+    }
+  }
+
+  // --- receiving
+
+  #receiveSegments(frame: Frame, link: MemberLink): void {
+    const { from, firstSeq, times, kinds, payloads } = frame;
+    const { incoming } = link;
+    this.#rateLimiter?.add(from, payloads);
+    if (times.length > 0) this.#lossReporter?.add(frame, incoming);
+    for (let i = 0; i < times.length; i++) {
+      const seq = firstSeq + i;
+      const isNew = incoming.receive(seq, times[i]!, kinds[i]!, payloads[i]!, this.#now);
+      if (!isNew) link.isReplyOwed = true;
+    }
+    incoming.noteExists(frame.sent, this.#now);
+  }
+
+  #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
+    this.#ackMatrix.accept(q, seq, time);
+    this.#retained?.retain(q, seq, kind, payload);
+    this.#hasNewAcks = true;
+    this.#handler.accept(q, seq, time, kind, payload);
+    this.#links[q]!.isAckPending = true;
+    this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs);
+  }
+
+  /** The slowest round trip; 0 until all are measured. */
+  readonly #slowestRoundTripMs = (): Millis => {
+    let slowest = 0;
+    for (let q = 0; q < this.#size; q++) {
+      if (q === this.#self) continue;
+      const { isMeasured, smoothedMs, shortestMs } = this.#links[q]!.roundTrip;
+      if (!isMeasured) return 0;
+      // On an idle link the only samples may be the handshake's, which a starting process inflates.
+      slowest = Math.max(slowest, Math.min(smoothedMs, 2 * shortestMs));
+    }
+    return slowest;
+  };
+
+  get #delaysAcks(): boolean {
+    return this.#ackTimer.maxAckDelayMs > 0;
+  }
+
+  /** Handles an acknowledgement from q that has advanced. */
+  #handleAck(q: ProcessId): void {
+    const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
+    const link = this.#links[q]!;
+    this.#rttSampler.stop(link, acknowledged, this.#now);
+    if (acknowledged >= link.repaired) {
+      // An acknowledgement this early is for the original transmission, which wasn't lost after
+      // all.
+      const isSpurious = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
+      if (isSpurious) this.#outgoing.windowTo(q).onSpuriousLoss(link.repairedBytes);
+      link.repairedBytes = 0;
+    }
+    if (link.resends >= MANY_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
+    link.resends = 0;
+    const isOwed = acknowledged < this.#outgoing.transmitted;
+    link.owedSince = isOwed ? this.#now : Infinity;
+    link.resendAt = isOwed ? this.#firstResendAt(q) : Infinity;
+    this.#outgoing.onAcked(q, acknowledged, this.#now);
+    this.#release();
+  }
+
+  #release(): void {
+    this.#outgoing.release(this.#ackMatrix.stable(this.#self));
+  }
+
+  // --- sending
+
+  /** Multicasts the segments that the window allows, or else an acknowledgement if one is due. */
+  #transmit(): void {
+    const count = this.#outgoing.takeSendable(this.#now);
+    if (count === 0) {
+      if (this.#now < this.#ackTimer.deadline) return;
+      if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
+    }
+    const { transmitted: last, stable } = this.#outgoing;
+    const first = last - count + 1;
+    const isTimed = count > 0 && this.#rttSampler.start(first, stable, this.#links, this.#now);
+    const requestsAck = count > 0 && this.#delaysAcks &&
+      this.#immediateAcks.shouldRequest(
+        this.#now,
+        last,
+        stable,
+        this.#outgoing.isNearlyFull,
+        isTimed,
+      );
+    const frame = this.#header(requestsAck ? FrameFlag.replyRequested : 0);
+    const bytes = this.#outgoing.fill(frame, first, last, Infinity);
+    frame.datagramBytes = this.#pathMtus.commonBytes(bytes, this.#now);
+    const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
+    this.#outgoing.extraDatagramBytes = datagramBytes - this.#datagramBytes;
+    if (this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
+    else if (count > 0 && this.#fec !== null) {
+      const datagrams = bytes / datagramBytes;
+      frame.stripe = this.#fec.addToStripe(datagrams, this.#slowestRoundTripMs(), this.#now);
+    }
+    this.#outbox.multicast(frame);
+    this.#hasNewAcks = false;
+    this.#ackTimer.markSent();
+    for (let q = 0; q < this.#size; q++) {
+      const link = this.#links[q]!;
+      link.isReplyOwed = link.isAckPending = false;
+      if (count > 0 && link.resends === 0) this.#restartResendTimer(q, link);
+    }
+    this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
+    if (this.#size > 1) return;
+    this.#release();
+    this.#needsTick = this.#outgoing.hasUnsent;
+  }
+
+  /**
+   * Restarts the retransmission timer with each new segment, since that reveals earlier gaps to the
+   * member, but only up to a limit. (QUIC's probe timeout, RFC 9002, section 6.2.1.)
+   */
+  #restartResendTimer(q: ProcessId, link: MemberLink): void {
+    if (link.owedSince === Infinity) link.owedSince = this.#now;
+    const timeoutMs = this.#firstResendAt(q) - this.#now;
+    link.resendAt = Math.min(
+      this.#now + timeoutMs,
+      link.owedSince + MAX_POSTPONED_TIMEOUTS * timeoutMs,
+    );
+  }
+
+  /**
+   * Acknowledges only to the senders of new segments, since no delivery elsewhere depends on it.
+   */
+  #ackToSenders(): void {
+    this.#ackTimer.markSent();
+    for (const link of this.#links) {
+      if (link.isAckPending) link.isReplyOwed = true;
+    }
+  }
+
+  /** Returns the retransmission deadline for a segment that is sent now. */
+  #firstResendAt(q: ProcessId): Millis {
+    const timeoutMs = this.#links[q]!.roundTrip.firstTimeoutMs;
+    const isAckRequested = this.#immediateAcks.isPending(
+      this.#ackMatrix.acknowledged(q, this.#self),
+    );
+    return this.#now + timeoutMs + (isAckRequested ? 0 : this.#ackTimer.maxAckDelayMs);
+  }
+
+  /** Sends a member the repairs, NACKs, acknowledgement and loss report that are due. */
+  #tickLink(q: ProcessId, link: MemberLink): void {
+    this.#retransmitter.tick(q, link, this.#ackMatrix.acknowledged(q, this.#self), this.#now);
+    if (this.#now >= link.incoming.deadline) this.#sendNack(q, link);
+    if (link.isReplyOwed) this.#send(q, this.#header());
+    this.#lossReporter?.tick(q, link.roundTrip.shortestMs, this.#now);
+  }
+
+  #probe(q: ProcessId): void {
+    const link = this.#links[q]!;
+    if (link.probeAt === Infinity) {
+      link.probeAt = this.#now + link.roundTrip.timeoutMs();
+    } else if (this.#now >= link.probeAt) {
+      TRANSPORT_COVERAGE.probed.hit();
+      this.#send(q, this.#header(FrameFlag.replyRequested));
+      link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probes);
+    }
+  }
+
+  #sendNack(q: ProcessId, link: MemberLink): void {
+    const frame = this.#header(FrameFlag.replyRequested);
+    const lost = link.incoming.collectNacks(this.#now, frame.gaps);
+    if (frame.gaps.length === 0) return;
+    this.#lossReporter?.onLoss(q, lost);
+    this.#send(q, frame);
+    link.postponeProbe(this.#now);
+  }
+
+  /** Returns a frame with this process's acknowledgements and clock, and no segments. */
+  #header(flags = 0): Frame {
+    const frame = this.#frame;
+    frame.clear();
+    frame.flags = this.#flags | flags;
+    frame.datagramBytes = 0;
+    frame.stripe = 0;
+    frame.sent = this.#outgoing.transmitted;
+    frame.clock = this.#outgoing.announcedClock(this.#clock);
+    frame.acks.set(this.#ackMatrix.own);
+    return frame;
+  }
+
+  #send(q: ProcessId, frame: Frame): void {
+    const link = this.#links[q]!;
+    this.#outbox.send(q, frame);
+    link.isReplyOwed = link.isAckPending = false;
+  }
+}
+
+/** A placeholder until the first call supplies a handler. */
+const NULL_HANDLER: SegmentHandler = {
+  hasRoom: () => false,
+  accept: () => {},
+};

@@ -1,0 +1,178 @@
+/**
+ * Retransmission of the segments that a member has requested (repairs), and of its first
+ * unacknowledged segments after a timeout.
+ */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import { type Frame, FrameFlag } from "../frame.ts";
+import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import type { GroupLimits } from "../limits.ts";
+import type { PathMtuDiscovery } from "./path_mtu.ts";
+import type { MemberLink } from "./member_link.ts";
+import type { OutgoingStream } from "./outgoing_stream.ts";
+import { isWorthSecondCopy } from "./recent_repairs.ts";
+
+/**
+ * Bounds a member's queue of requested ranges, in array elements for each gap that a frame may
+ * report. The member requests the dropped ranges again.
+ */
+const REQUEST_QUEUE_FACTOR = 8;
+
+/** A timeout resends only enough to get a reply that reports the remaining gaps. */
+const MAX_TIMEOUT_BYTES = 1024;
+
+/** The minimum interval between two batches of repairs. */
+const REPAIR_PAUSE_MS: Millis = 2;
+
+export interface RepairOutbox {
+  /** Returns a frame with this process's acknowledgements and clock, and no segments. */
+  header(flags?: number): Frame;
+  send(to: ProcessId, frame: Frame): void;
+}
+
+export class Retransmitter {
+  readonly #outgoing: OutgoingStream;
+  readonly #pathMtus: PathMtuDiscovery;
+  readonly #maxRequested: number;
+  readonly #outbox: RepairOutbox;
+  readonly #delaysAcks: boolean;
+  readonly #sendsTwice: boolean;
+
+  /** The arguments of the current call. */
+  #acknowledged = 0;
+  #now: Millis = 0;
+
+  /** The number of retransmitted segments. */
+  count = 0;
+
+  /**
+   * @param delaysAcks Whether receivers may delay their acknowledgements.
+   * @param sendsTwice Whether requested segments are sent twice when that is worthwhile.
+   */
+  constructor(
+    outgoing: OutgoingStream,
+    pathMtus: PathMtuDiscovery,
+    { gapLimit }: GroupLimits,
+    outbox: RepairOutbox,
+    delaysAcks: boolean,
+    sendsTwice: boolean,
+  ) {
+    this.#outgoing = outgoing;
+    this.#pathMtus = pathMtus;
+    this.#maxRequested = REQUEST_QUEUE_FACTOR * gapLimit;
+    this.#outbox = outbox;
+    this.#delaysAcks = delaysAcks;
+    this.#sendsTwice = sendsTwice;
+  }
+
+  /**
+   * Handles a NACK from q. `gaps` holds pairs of first and last; q has all segments up to
+   * `acknowledged`.
+   */
+  receiveNack(
+    q: ProcessId,
+    link: MemberLink,
+    acknowledged: number,
+    gaps: readonly number[],
+    now: Millis,
+  ): void {
+    for (let i = 0; i + 1 < gaps.length; i += 2) {
+      const first = Math.max(gaps[i]!, acknowledged + 1);
+      const last = Math.min(gaps[i + 1]!, this.#outgoing.transmitted);
+      if (first > last) continue; // The range has since arrived.
+      if (link.recentRepairs.isInFlight(first, last, now)) continue;
+      if (last > link.highestRequested) {
+        this.#outgoing.onLoss(q, first, last, this.#pathMtus.to(q).bytes);
+      } else this.#pathMtus.to(q).revalidate(now);
+      link.highestRequested = Math.max(link.highestRequested, last);
+      this.#outgoing.onAckedOrLost(q, last, now);
+      if (link.requested.length < this.#maxRequested) link.requested.push(first, last);
+    }
+    link.repairAt = -Infinity;
+  }
+
+  /** Sends q the retransmissions that are due. It has all segments up to `acknowledged`. */
+  tick(q: ProcessId, link: MemberLink, acknowledged: number, now: Millis): void {
+    this.#acknowledged = acknowledged;
+    this.#now = now;
+    if (now >= link.repairAt) this.#sendRepairs(q, link);
+    if (now >= link.recentRepairs.deadline) this.#sendSecondCopies(q, link);
+    if (now >= link.resendAt) this.#resendUnacknowledged(q, link);
+  }
+
+  /** Sends one paced batch of the segments that a member has requested. */
+  #sendRepairs(q: ProcessId, link: MemberLink): void {
+    const { requested } = link;
+    const before = link.repairedBytes;
+    let budget = this.#outgoing.repairBytes;
+    let i = 0;
+    for (; i + 1 < requested.length && budget > 0; i += 2) {
+      const first = Math.max(requested[i]!, this.#acknowledged + 1);
+      const last = requested[i + 1]!;
+      if (first > last) continue; // The range has since arrived.
+      // Closing a gap can acknowledge many segments, so request the acknowledgement immediately.
+      const flags = this.#delaysAcks ? FrameFlag.replyRequested : 0;
+      budget -= this.#resend(q, link, first, last, budget, flags);
+      link.recentRepairs.add({ first, last: link.repaired, at: this.#now }, this.#sendsTwice);
+      if (link.repaired >= last) continue;
+      requested[i] = link.repaired + 1;
+      break;
+    }
+    link.requested = requested.slice(i);
+    const pauseMs = Math.max(
+      REPAIR_PAUSE_MS,
+      this.#outgoing.chargeRepair(link.repairedBytes - before),
+    );
+    link.repairAt = link.requested.length > 0 ? this.#now + pauseMs : Infinity;
+    if (link.resendAt !== Infinity) {
+      link.resendAt = this.#now + link.roundTrip.timeoutMs(link.resends);
+    }
+  }
+
+  /** Repeats recent retransmissions, unless the path is busy: then they would lengthen its queue. */
+  #sendSecondCopies(q: ProcessId, link: MemberLink): void {
+    for (const repair of link.recentRepairs.takeDue(this.#now)) {
+      const first = Math.max(repair.first, this.#acknowledged + 1);
+      if (first > repair.last || this.#outgoing.windowTo(q).isBusy) continue;
+      if (!isWorthSecondCopy(this.#outgoing.transmitted - repair.last, link.roundTrip)) {
+        continue;
+      }
+      TRANSPORT_COVERAGE.repairedTwice.hit();
+      const frame = this.#outbox.header();
+      frame.datagramBytes = this.#pathMtus.to(q).bytes;
+      this.#outgoing.chargeRepair(this.#outgoing.fill(frame, first, repair.last, Infinity));
+      this.#outbox.send(q, frame);
+    }
+  }
+
+  #resendUnacknowledged(q: ProcessId, link: MemberLink): void {
+    const first = this.#acknowledged + 1;
+    const { transmitted } = this.#outgoing;
+    this.#resend(q, link, first, transmitted, MAX_TIMEOUT_BYTES, FrameFlag.replyRequested);
+    TRANSPORT_COVERAGE.resentOnTimeout.hit();
+    if (link.resends > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
+    link.roundTrip.onTimeout();
+    link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.resends);
+    link.postponeProbe(this.#now);
+  }
+
+  #resend(
+    q: ProcessId,
+    link: MemberLink,
+    first: number,
+    last: number,
+    maxBytes: number,
+    flags: number,
+  ): number {
+    link.isSampleAmbiguous ||= link.isTimed;
+    link.isTimed = false;
+    const frame = this.#outbox.header(flags);
+    // After a timeout, fall back to the base size: the datagrams may be too large for the path.
+    frame.datagramBytes = link.resends > 0 ? 0 : this.#pathMtus.to(q).bytes;
+    const bytes = this.#outgoing.fill(frame, first, last, maxBytes);
+    link.noteRepair(first + frame.times.length - 1, frame.times.length, bytes, this.#now);
+    this.count += frame.times.length;
+    this.#outbox.send(q, frame);
+    return bytes;
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * Round-trip estimation: the estimator of Jacobson 1988 ("Congestion Avoidance and Control",
+ * appendix A), with the constants of RFC 6298 and a far lower minimum.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import { WindowedMin } from "./windowed_min.ts";
+
+/** Assumed before the first measurement. */
+const INITIAL_MS = 200;
+
+/** The shortest retransmission timeout. A host's timers tick once a millisecond; below two ticks a
+ * retransmission would race the acknowledgement on any local network. */
+const MIN_TIMEOUT_MS = 2;
+
+/** The maximum retransmission timeout after backoff, except on a slower path. */
+const MAX_TIMEOUT_MS = 1000;
+
+/** A measurement this many times shorter than the average replaces it. */
+const RESTART_FACTOR = 4;
+
+/** A reply can't arrive sooner than this fraction of the minimum round-trip time. */
+const TOO_EARLY_FRACTION = 3 / 4;
+
+/**
+ * The reordering window before any reordering is observed, as a fraction of the round-trip time.
+ */
+const INITIAL_REORDERING_FRACTION = 1 / 16;
+
+/** The reordering window exceeds the longest observed delay by this factor. */
+const REORDERING_MARGIN = 1.25;
+
+/** The reordering window is at most one round trip: four quarters. */
+const MAX_REORDERING_QUARTERS = 4;
+
+/** Observed reordering is remembered for one to two times this long. */
+const REORDERING_MEMORY_MS: Millis = 10_000;
+
+/** Enough to get from the minimum to the maximum. */
+const MAX_DOUBLINGS = 10;
+
+/** Smoothed round-trip time to one process. */
+export class RttEstimator {
+  #smoothedMs = -1;
+  #deviationMs = 0;
+  /** The number of timeouts since the last sample. */
+  #timeouts = 0;
+  /**
+   * The cap of the reordering window in quarters of a round trip, and when it last proved too
+   * short.
+   */
+  #reorderingQuarters = 1;
+  #spuriousAt: Millis = -Infinity;
+  /** The longest recent delay of a reordered segment, as the minimum of its negation. */
+  readonly #negatedMaxDelay = new WindowedMin(REORDERING_MEMORY_MS);
+
+  /** The minimum round-trip time; Infinity before the first sample. */
+  shortestMs: Millis = Infinity;
+
+  /** Whether a datagram that arrives `ms` after a request is too early to be the reply. */
+  isTooEarly(ms: Millis): boolean {
+    return this.isMeasured && ms < TOO_EARLY_FRACTION * this.shortestMs;
+  }
+
+  get smoothedMs(): Millis {
+    return this.#smoothedMs < 0 ? INITIAL_MS : this.#smoothedMs;
+  }
+
+  get isMeasured(): boolean {
+    return this.#smoothedMs >= 0;
+  }
+
+  /** Adds a sample. Never sample a retransmitted segment (Karn's rule). */
+  sample(ms: Millis): void {
+    this.#timeouts = 0;
+    this.shortestMs = Math.min(this.shortestMs, ms);
+    // An estimate can be far too high, for example after a pause during the handshake, and the
+    // average would take too long to adapt.
+    if (this.#smoothedMs < 0 || ms < this.#smoothedMs / RESTART_FACTOR) {
+      if (this.#smoothedMs >= 0) TRANSPORT_COVERAGE.estimateRestarted.hit();
+      this.#smoothedMs = ms;
+      this.#deviationMs = ms / 2;
+      return;
+    }
+    this.#deviationMs += (Math.abs(ms - this.#smoothedMs) - this.#deviationMs) / 4;
+    this.#smoothedMs += (ms - this.#smoothedMs) / 8;
+  }
+
+  /**
+   * Returns the retransmission timeout: the smoothed time plus 4 deviations, doubled for each
+   * failed attempt.
+   */
+  timeoutMs(failures = 0): Millis {
+    const base = this.#smoothedMs < 0
+      ? INITIAL_MS
+      : this.#smoothedMs + Math.max(4 * this.#deviationMs, 1);
+    const factor = 2 ** Math.min(failures, MAX_DOUBLINGS);
+    const timeoutMs = Math.max(base, MIN_TIMEOUT_MS) * factor;
+    const longestMs = Math.max(MAX_TIMEOUT_MS, 2 * base);
+    if (timeoutMs <= longestMs) return timeoutMs;
+    TRANSPORT_COVERAGE.maxTimeoutReached.hit();
+    return longestMs;
+  }
+
+  /**
+   * The timeout for a first transmission. After a timeout the estimate may be too low, and
+   * retransmissions give no sample to correct it, so the backoff stays until the next valid sample
+   * (Karn and Partridge 1987, "Improving Round-Trip Time Estimates in Reliable Transport
+   * Protocols").
+   */
+  get firstTimeoutMs(): Millis {
+    return this.timeoutMs(this.#timeouts);
+  }
+
+  onTimeout(): void {
+    this.#timeouts++;
+  }
+
+  /**
+   * Records that a gap was filled by a reordered segment after `lateMs`, or by a repair (0).
+   *
+   * @param isSpurious Whether the reordered segment had already been requested.
+   */
+  onGapFilled(lateMs: Millis, isSpurious: boolean, now: Millis): void {
+    if (this.#negatedMaxDelay.value === Infinity) {
+      this.#negatedMaxDelay.add(-this.reorderingMs, now);
+    }
+    this.#negatedMaxDelay.add(-lateMs, now);
+    if (isSpurious) {
+      this.#reorderingQuarters = Math.min(this.#reorderingQuarters + 1, MAX_REORDERING_QUARTERS);
+    } else if (now > this.#spuriousAt + REORDERING_MEMORY_MS) this.#reorderingQuarters = 1;
+    if (isSpurious) this.#spuriousAt = now;
+  }
+
+  /**
+   * The reordering window: how long to wait before a gap counts as a loss. It is slightly above the
+   * recent reordering delay, but at most a quarter of a round trip, plus a quarter for each
+   * spurious request, as in RACK (RFC 8985, section 6.2).
+   */
+  get reorderingMs(): Millis {
+    if (!this.isMeasured) return 1;
+    const lateMs = this.#negatedMaxDelay.value === Infinity
+      ? INITIAL_REORDERING_FRACTION * this.smoothedMs
+      : -REORDERING_MARGIN * this.#negatedMaxDelay.value;
+    return Math.max(
+      1,
+      Math.min(lateMs, this.#reorderingQuarters * this.smoothedMs / MAX_REORDERING_QUARTERS),
+    );
+  }
+}

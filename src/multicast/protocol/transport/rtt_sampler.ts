@@ -1,0 +1,60 @@
+/**
+ * Samples round-trip times by timing the acknowledgement of one segment at a time, which needs no
+ * extra datagrams.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import type { MemberLink } from "./member_link.ts";
+
+/**
+ * With delayed acknowledgements a sample needs an immediate one, so samples are taken only this
+ * often.
+ */
+const SAMPLE_INTERVAL_MS: Millis = 500;
+
+/**
+ * A path that has become slower causes retransmissions, which make every sample ambiguous. This
+ * many in a row are unlikely to be losses.
+ */
+const MAX_AMBIGUOUS_SAMPLES = 3;
+
+export class RttSampler {
+  readonly #delaysAcks: boolean;
+  #seq = 0;
+  #sentAt: Millis = -Infinity;
+
+  /** @param delaysAcks Whether receivers may delay their acknowledgements. */
+  constructor(delaysAcks: boolean) {
+    this.#delaysAcks = delaysAcks;
+  }
+
+  /**
+   * Call this when segment `seq` is sent. Returns whether it is timed. All members have the
+   * segments up to `stable`.
+   */
+  start(seq: number, stable: number, links: readonly MemberLink[], now: Millis): boolean {
+    if (stable < this.#seq) return false; // Another segment is being timed.
+    if (this.#delaysAcks && now < this.#sentAt + SAMPLE_INTERVAL_MS) return false;
+    this.#seq = seq;
+    this.#sentAt = now;
+    for (const link of links) {
+      link.isTimed = true;
+      link.isSampleAmbiguous = false;
+    }
+    return true;
+  }
+
+  /** Call this when a member's acknowledgement advances. */
+  stop(link: MemberLink, acknowledged: number, now: Millis): void {
+    const { isTimed, isSampleAmbiguous, roundTrip } = link;
+    if (!(isTimed || isSampleAmbiguous) || acknowledged < this.#seq) return;
+    link.isTimed = link.isSampleAmbiguous = false;
+    const ms = now - this.#sentAt;
+    const isLate = roundTrip.isMeasured && ms > roundTrip.timeoutMs();
+    link.ambiguousSamples = isSampleAmbiguous && isLate ? link.ambiguousSamples + 1 : 0;
+    link.needsRemeasuring = isLate && (isTimed || link.ambiguousSamples >= MAX_AMBIGUOUS_SAMPLES);
+    if (link.needsRemeasuring) TRANSPORT_COVERAGE.estimateRemeasured.hit();
+    else if (isTimed) roundTrip.sample(ms);
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Decides when a member starts coordinating a view change. The first unsuspected member starts
+ * immediately. Each later one waits a little longer than the one before it, which avoids duelling
+ * coordinators.
+ */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { FailureDetector } from "./failure_detector.ts";
+
+/** The delay per preceding member, plus a round trip. */
+const STAGGER_MS: Millis = 50;
+
+/** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
+const TAKEOVER_MS: Millis = 600;
+
+export class CoordinatorTimer {
+  readonly #self: ProcessId;
+  readonly #detector: FailureDetector;
+  /** The other member whose ballot this one follows; -1 if none. */
+  #coordinator: ProcessId = -1;
+  #triedAt: Millis = -Infinity;
+
+  /**
+   * When this member starts coordinating, unless another does first; Infinity if no view change is
+   * needed.
+   */
+  at: Millis = Infinity;
+
+  constructor(self: ProcessId, detector: FailureDetector) {
+    this.#self = self;
+    this.#detector = detector;
+  }
+
+  /** Postpones this member's attempt, because another member coordinates. */
+  deferTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
+    this.#coordinator = coordinator;
+    this.at = now + TAKEOVER_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
+  }
+
+  /** Like `deferTo`, for a coordinator that this member may not be able to reach. */
+  deferToIndirect(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
+    if (this.#detector.hasCrashed(coordinator)) return;
+    this.deferTo(-1, roundTripMs, now);
+  }
+
+  /**
+   * Returns whether to start coordinating now, and if so records the attempt.
+   *
+   * @param isNeeded Whether a view change is needed, and this member isn't already coordinating.
+   */
+  shouldStart(isNeeded: boolean, roundTripMs: Millis, now: Millis): boolean {
+    const isCoordinatorLost = this.#coordinator !== -1 &&
+      this.#detector.isUnreachable(this.#coordinator);
+    if (!isNeeded || isCoordinatorLost) this.at = Infinity;
+    if (isCoordinatorLost) this.#coordinator = -1;
+    if (isNeeded && this.at === Infinity) this.at = now + this.#staggerMs(roundTripMs);
+    // Members that suspect each other would otherwise outbid each other at the speed of the network.
+    this.at = Math.max(this.at, this.#triedAt + STAGGER_MS);
+    if (now < this.at) return false;
+    this.#triedAt = now;
+    this.at = Infinity;
+    this.#coordinator = -1;
+    return true;
+  }
+
+  /** Returns the time that the preceding members get. */
+  #staggerMs(roundTripMs: Millis): Millis {
+    let before = 0;
+    for (let p = 0; p < this.#self; p++) if (!this.#detector.isSuspected(p)) before++;
+    return before * (STAGGER_MS + roundTripMs);
+  }
+}

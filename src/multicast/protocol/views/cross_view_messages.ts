@@ -1,0 +1,209 @@
+/**
+ * The message state that a process carries from one view to the next: its own unsettled messages,
+ * its counts of the others' messages, and the group's state.
+ *
+ * Messages that a view didn't deliver are multicast again in the next one. The application sees
+ * each message only once.
+ */
+
+import { sum } from "../../../base/sum.ts";
+import type { Millis } from "../../../base/process.ts";
+import { SendQueue } from "../send_queue.ts";
+import type { ViewSyncOutbox } from "./view_sync_outbox.ts";
+import type { GroupState } from "./transfer_encoding.ts";
+import type { View } from "./view.ts";
+import type { ViewOutbox, ViewProcess, ViewStart } from "./view_process.ts";
+
+/** Message counts over all views, by sender ID. */
+class MessageCounts {
+  /** The messages that the group delivered before the current view. */
+  delivered: ReadonlyMap<number, number> = new Map();
+  readonly #received = new Map<number, number>();
+  /**
+   * The messages that this process had delivered when it was excluded. The counts may exceed the
+   * group's, even after another exclusion.
+   */
+  readonly #ahead = new Map<number, number>();
+
+  /** The sum of `delivered`. */
+  deliveredTotal = 0;
+  /** The totals of the earlier views' `GroupProcess` counters. */
+  retransmitted = 0;
+  inconsistencies = 0;
+
+  /** Returns the number of messages received from each member of the view, by position. */
+  receivedByPosition({ members }: View): number[] {
+    return members.map(({ id }) => this.#received.get(id) ?? 0);
+  }
+
+  /** Whether this process delivered the message before the group did. */
+  isDuplicate(sender: number, seq: number): boolean {
+    return this.#ahead.size > 0 && seq <= (this.#ahead.get(sender) ?? 0);
+  }
+
+  /** Adds the counts of a view that has ended. */
+  add(
+    { view: { members }, process, hasState, deliveredCounts, receivedCounts }: ViewProcess,
+  ): void {
+    this.retransmitted += process.retransmitted;
+    this.inconsistencies += process.inconsistencies;
+    const delivered = new Map(this.delivered);
+    for (const [p, { id }] of members.entries()) {
+      if (hasState) delivered.set(id, deliveredCounts[p]!);
+      this.#received.set(id, receivedCounts[p]!);
+    }
+    this.setDelivered({ delivered });
+  }
+
+  /** Records that this process has been excluded. */
+  onExcluded(): void {
+    this.skip(this.delivered);
+  }
+
+  /** The counts that are higher at this process than in the group. */
+  get ahead(): ReadonlyMap<number, number> {
+    return new Map([...this.#ahead].filter(([id, count]) => count > (this.delivered.get(id) ?? 0)));
+  }
+
+  /** Records that the application already has these messages, whatever the group has delivered. */
+  skip(counts: ReadonlyMap<number, number>): void {
+    for (const [id, count] of counts) {
+      this.#ahead.set(id, Math.max(count, this.#ahead.get(id) ?? 0));
+    }
+  }
+
+  setDelivered({ delivered }: Pick<GroupState, "delivered">): void {
+    this.delivered = delivered;
+    this.deliveredTotal = sum(delivered.values());
+  }
+}
+
+const EMPTY = new Uint8Array(0);
+
+export class CrossViewMessages {
+  readonly #application: ViewSyncOutbox;
+  readonly #queue = new SendQueue();
+  /** The latest own message that was reported to the application as multicast. */
+  #reportedSeq = 0;
+  /** This process's logical clock in earlier views, which may have been ahead of the others'. */
+  #time = 0;
+  #roundTripMs: Millis = 0;
+  #contactAt: Millis = -Infinity;
+
+  readonly counts = new MessageCounts();
+  /** Receives a view's output, and passes on to the application what it hasn't seen yet. */
+  readonly outbox: Pick<ViewOutbox, "multicasted" | "received" | "deliver">;
+  /** Whether `stop` has been called. */
+  isStopping = false;
+
+  constructor(application: ViewSyncOutbox) {
+    this.#application = application;
+    this.outbox = {
+      multicasted: (seq, time, sizeBytes) => {
+        if (seq <= this.#reportedSeq) return;
+        this.#reportedSeq = seq;
+        application.multicasted(seq, time, sizeBytes);
+      },
+      received: (sender, seq, time) => application.received(sender, seq, time),
+      deliver: (sender, seq, time, payload) => {
+        if (!this.counts.isDuplicate(sender, seq)) application.deliver(sender, seq, time, payload);
+      },
+    };
+  }
+
+  get multicastCount(): number {
+    return this.#queue.count;
+  }
+
+  /** Whether the others have, or will have, all own messages. */
+  get areSettled(): boolean {
+    return this.#queue.unsettledCount === 0;
+  }
+
+  /** Whether a new message can be multicast in this view. Messages from earlier views go first. */
+  hasRoom({ isOpen, process }: ViewProcess): boolean {
+    return !this.isStopping && isOpen && this.#queue.waitingCount === 0 && process.writable;
+  }
+
+  /**
+   * Whether a message or the stop marker is waiting to be multicast, and the view has room for it.
+   */
+  canSendPending({ isOpen, process }: ViewProcess): boolean {
+    if (!isOpen) return false;
+    if (this.#queue.waitingCount > 0) return process.writable;
+    return this.isStopping && process.state === "running" && process.room > 0;
+  }
+
+  /** Multicasts the messages that the last view didn't deliver, and then the stop marker. */
+  sendPending(current: ViewProcess, now: Millis): void {
+    while (this.canSendPending(current)) {
+      if (this.#queue.waitingCount > 0) current.process.multicast(this.#queue.take(), now);
+      else current.process.stop(now);
+    }
+  }
+
+  /**
+   * Multicasts a new message and returns its number.
+   *
+   * @throws {RangeError} As `GroupProcess.multicast`.
+   */
+  multicast(payload: Uint8Array, { process }: ViewProcess, now: Millis): number {
+    const number = this.#queue.push(payload);
+    try {
+      process.multicast(this.#queue.take(), now);
+    } catch (error) {
+      this.#queue.dropRejected();
+      throw error;
+    }
+    return number;
+  }
+
+  /** Settles this process's first `count` messages. */
+  settle(count: number): void {
+    this.#queue.settle(count);
+  }
+
+  /**
+   * Returns the group's state at the end of the last view.
+   *
+   * @param includesApplication Whether a joiner needs the application's state.
+   */
+  state(includesApplication: boolean): GroupState {
+    const application = includesApplication ? this.#application.save() : EMPTY;
+    return { delivered: this.counts.delivered, ahead: this.counts.ahead, application };
+  }
+
+  /**
+   * Returns the initial state of a new view, in which all unsettled messages have to be multicast
+   * again.
+   */
+  startView(view: View, time: number, state: GroupState | null): ViewStart {
+    this.#queue.rewind();
+    return {
+      time: Math.max(time, this.#time),
+      state,
+      received: this.counts.receivedByPosition(view),
+      roundTripMs: this.#roundTripMs,
+      contactAt: this.#contactAt,
+    };
+  }
+
+  /**
+   * Applies a transferred state. The group may have delivered messages without process `self`,
+   * including its own.
+   */
+  restore(state: GroupState, self: number): void {
+    this.counts.setDelivered(state);
+    if (state.ahead !== undefined) this.counts.skip(state.ahead);
+    this.#queue.settle(state.delivered.get(self) ?? 0);
+    this.#application.restore(state.application);
+  }
+
+  /** Keeps the counts, the clock and the measurements of a view that has ended. */
+  endView(ended: ViewProcess): void {
+    this.counts.add(ended);
+    this.#time = Math.max(this.#time, ended.process.time);
+    this.#roundTripMs = ended.roundTripMs || this.#roundTripMs;
+    this.#contactAt = ended.contactAt;
+  }
+}

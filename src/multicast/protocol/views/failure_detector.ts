@@ -1,0 +1,455 @@
+/**
+ * A heartbeat failure detector for the members of one view.
+ *
+ * Each member sends heartbeats to its next few neighbours in the view, and monitors the few before
+ * it, so traffic grows linearly with the group. A member that waits for a silent member also pings
+ * it, since the path between the two may be the only broken one. A member that suspects another
+ * reports that to all.
+ *
+ * Silence and a refused connection are only suspicions, because a firewall or a proxy can cause
+ * both. They let a majority exclude a member. Only a proof of death reduces the quorum.
+ */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
+
+/**
+ * By default, a member is suspected after this much silence.
+ *
+ * Trade-off: with less, a machine that is merely busy blocks the group briefly or is excluded; with
+ * more, all members wait longer for a machine that has vanished.
+ */
+export const FAILURE_TIMEOUT_MS: Millis = 1000;
+
+const HEARTBEATS_PER_TIMEOUT = 10;
+
+/** Extra time for a new member's first heartbeat, since its round-trip time is unknown. */
+export const FIRST_HEARTBEAT_MS: Millis = 1000;
+
+/** The number of members that monitor each member. */
+const MONITORS_PER_MEMBER = 3;
+
+/**
+ * A member that reports that it can't reach a majority counts as isolated for this many heartbeat
+ * intervals.
+ */
+const ISOLATED_HEARTBEATS = 3;
+
+/** A member that this one waits for is pinged after this fraction of the failure timeout. */
+const PING_AFTER_FRACTION = 0.25;
+
+/**
+ * The fraction of the failure timeout that remains for a member that another one already suspects.
+ */
+const REPORTED_TIMEOUT_FRACTION = 0.2;
+
+/** A tick that is this late means that this process was paused. */
+const PAUSE_THRESHOLD_MS: Millis = 20;
+
+/** A datagram that arrives this long after a suspected crash refutes the suspicion. */
+const REFUTED_AFTER_MS: Millis = 1000;
+
+/**
+ * This many such datagrams refute even a proof of death, since an operator can remove a live
+ * member.
+ */
+const REFUTING_DATAGRAMS = 5;
+
+/**
+ * A crash counts as recent for this fraction of the failure timeout, so that the others can't have
+ * timed this member out before it; and for at most `RECENT_MS` after the heartbeat that was due.
+ */
+const RECENT_FRACTION = 0.8;
+const RECENT_MS: Millis = 1000;
+
+export class FailureDetector {
+  readonly #self: ProcessId;
+  readonly #failureTimeoutMs: Millis;
+  readonly #send: (to: ProcessId, report: ViewMessageBody) => void;
+  readonly #peers: readonly PeerState[];
+  /** The members that this one monitors, and those that monitor it. */
+  readonly #monitored: readonly ProcessId[];
+  readonly #monitors: readonly ProcessId[];
+  #heartbeatAt: Millis;
+  /** The earliest time at which a heartbeat or a timeout is due. */
+  #checkAt: Millis;
+  #isReportSent = true;
+  /**
+   * After a pause, old heartbeats are still queued. Until this time they don't count as contact.
+   */
+  #staleUntil: Millis = -Infinity;
+
+  /**
+   * When all monitored members were last heard while no member was suspected, in this view or an
+   * earlier one.
+   */
+  contactAt: Millis = -Infinity;
+
+  /**
+   * @param self This member's position in the view.
+   * @param firstMs For each member, the extra time allowed for its first heartbeat.
+   */
+  constructor(
+    self: ProcessId,
+    firstMs: readonly Millis[],
+    failureTimeoutMs: Millis,
+    send: (to: ProcessId, report: ViewMessageBody) => void,
+    now: Millis,
+  ) {
+    const size = firstMs.length;
+    this.#self = self;
+    this.#failureTimeoutMs = failureTimeoutMs;
+    this.#send = send;
+    this.#peers = firstMs.map((ms) => new PeerState(now + ms));
+    const offsets = Array.from(
+      { length: Math.min(MONITORS_PER_MEMBER, size - 1) },
+      (_, i) => i + 1,
+    );
+    this.#monitored = offsets.map((step) => (self + size - step) % size);
+    this.#monitors = offsets.map((step) => (self + step) % size);
+    this.#heartbeatAt = this.#checkAt = size > 1 && failureTimeoutMs < Infinity ? now : Infinity;
+  }
+
+  /** The heartbeat interval. */
+  get heartbeatMs(): Millis {
+    return this.#failureTimeoutMs / HEARTBEATS_PER_TIMEOUT;
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    return this.#isReportSent ? this.#checkAt : -Infinity;
+  }
+
+  /** Whether this member or another one suspects any member. */
+  get isAnySuspected(): boolean {
+    return this.#peers.some((peer) => peer.isSuspected);
+  }
+
+  /** The members that this one can't reach, or that are isolated. */
+  get unreachable(): ProcessId[] {
+    return this.#select(({ isUnreachable }) => isUnreachable);
+  }
+
+  /** Whether this member or another one suspects p. */
+  isSuspected(p: ProcessId): boolean {
+    return this.#peers[p]!.isSuspected;
+  }
+
+  /** Whether this member and p can't reach each other. */
+  isUnreachable(p: ProcessId): boolean {
+    return this.#peers[p]!.isUnreachable;
+  }
+
+  /** Whether p seems to have crashed, or is proven dead. */
+  hasCrashed(p: ProcessId): boolean {
+    return this.#peers[p]!.hasCrashed;
+  }
+
+  /** Whether p is proven dead. */
+  isDead(p: ProcessId): boolean {
+    return this.#peers[p]!.isDead;
+  }
+
+  /** The members whose death was proven only long after this one had lost contact. They may have gone on
+   * without it in between. */
+  get deadAfterGap(): ProcessId[] {
+    return this.#select(({ isDead, diedInContact }) => isDead && !diedInContact);
+  }
+
+  /** Records a datagram from p, which counts as a heartbeat. */
+  recordHeartbeat(p: ProcessId, now: Millis): void {
+    this.#peers[p]!.recordHeartbeat(this.#failureTimeoutMs, now);
+  }
+
+  /**
+   * Records that p seems to have crashed: its connection has closed, and its port refuses another.
+   */
+  suspect(p: ProcessId, now: Millis): void {
+    const peer = this.#peers[p]!;
+    if (peer.hasCrashed || p === this.#self) return;
+    peer.crashSuspectedAt = now;
+    this.#isReportSent = false;
+  }
+
+  /** Records evidence from outside this view that p is alive. */
+  refute(p: ProcessId, now: Millis): void {
+    this.#peers[p]!.refute(this.#failureTimeoutMs, now);
+  }
+
+  /** Records that p is proven dead. */
+  markDead(p: ProcessId): void {
+    const peer = this.#peers[p]!;
+    if (peer.isDead || p === this.#self) return;
+    peer.isDead = true;
+    this.#isReportSent = false;
+  }
+
+  /**
+   * Handles another member's report of its suspicions. A sender that hears neither this member nor
+   * a majority is treated as unreachable: it would coordinate without ever getting a quorum. A
+   * member in both lists is suspected to have crashed; one that is only in `ended` is proven dead.
+   */
+  receiveReport(
+    from: ProcessId,
+    silent: readonly ProcessId[],
+    ended: readonly ProcessId[],
+    now: Millis,
+  ): void {
+    const heard = this.#peers.filter((_, p) => !silent.includes(p) && !ended.includes(p)).length;
+    const sender = this.#peers[from]!;
+    const lacksQuorum = silent.includes(this.#self) && 2 * heard <= this.#peers.length;
+    if (!lacksQuorum || now >= sender.isolatedUntil) sender.lacksQuorumSince = Infinity;
+    if (lacksQuorum) {
+      sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
+      sender.isolatedUntil = now + ISOLATED_HEARTBEATS * this.heartbeatMs;
+    }
+    // Just after a partition heals, both sides briefly report the same.
+    const hasLasted = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.heartbeatMs;
+    sender.isIsolated = lacksQuorum && (heard === 1 || hasLasted);
+    for (const p of silent) if (p !== this.#self) this.#peers[p]!.isReported = true;
+    for (const p of ended) {
+      if (p === this.#self) continue;
+      const peer = this.#peers[p]!;
+      // Two members could otherwise keep a false report alive by repeating it to each other.
+      if (peer.wasRefuted && now - peer.receivedAt < this.#failureTimeoutMs) continue;
+      if (silent.includes(p)) peer.crashSuspectedAt = Math.min(peer.crashSuspectedAt, now);
+      else peer.isDead = true;
+    }
+  }
+
+  /**
+   * Expects a reply from all members, not only the monitored ones. Members that others already
+   * suspect get less time.
+   *
+   * @param from The earliest time at which the replies can arrive.
+   */
+  expectAll(from: Millis): void {
+    for (const peer of this.#peers) peer.expect(from, this.#failureTimeoutMs);
+    this.#checkAt = Math.min(this.#checkAt, this.#nextAt());
+  }
+
+  /**
+   * Starts pinging the silent members that this one waits for and doesn't monitor. The ticks repeat
+   * the pings until they are answered.
+   */
+  ping(needed: readonly ProcessId[], now: Millis): void {
+    for (const [p, peer] of this.#peers.entries()) {
+      const isNeeded = needed.includes(p) && !this.#monitored.includes(p) && !peer.isDead;
+      if (isNeeded) peer.ping(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
+      else if (!peer.isSilent) peer.isPinged = false;
+    }
+  }
+
+  /**
+   * Goes back to expecting heartbeats only from the monitored members. The others now reply to
+   * another coordinator.
+   */
+  expectMonitoredOnly(): void {
+    for (const [p, peer] of this.#peers.entries()) {
+      if (!peer.isExpected) continue;
+      peer.isExpected = false;
+      if (!this.#monitored.includes(p)) peer.isSilent = false;
+    }
+  }
+
+  /** Sends heartbeats and detects timeouts. Returns whether a heartbeat was due. */
+  tick(now: Millis): boolean {
+    if (now < this.deadline) return false;
+    const lateMs = now - this.#checkAt;
+    // After a pause, don't count the paused time as the others' silence: their heartbeats may be
+    // waiting to be read.
+    if (lateMs > PAUSE_THRESHOLD_MS) {
+      for (const peer of this.#peers) peer.discountPause(lateMs, now);
+    }
+    if (lateMs > this.#recentMs / 2) this.#staleUntil = now + this.#recentMs / 2;
+    const isHeartbeatDue = now >= this.#heartbeatAt;
+    if (isHeartbeatDue) {
+      this.#heartbeatAt = now + this.heartbeatMs;
+      // Repeat the report: some members may hear this one, and have to continue without it.
+      if (this.#isIsolated) this.#isReportSent = false;
+      for (const p of this.#monitors) this.#send(p, { type: "alive" });
+      for (const [p, { isPinged }] of this.#peers.entries()) {
+        if (isPinged) this.#send(p, { type: "ask" });
+      }
+    }
+    for (const [p, peer] of this.#peers.entries()) {
+      if (now >= peer.isolatedUntil) peer.isIsolated = false;
+      if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
+      if (now < peer.timeoutAt(this.#failureTimeoutMs)) continue;
+      peer.isSilent = true;
+      this.#isReportSent = false;
+    }
+    if (!this.#isReportSent) this.#sendReport();
+    this.#checkAt = this.#nextAt();
+    return isHeartbeatDue;
+  }
+
+  /**
+   * Records which deaths were proven while this member was in contact with its group. Call it after
+   * `tick`.
+   *
+   * @param isOpen Whether no view change is in progress.
+   */
+  trackContact(isOpen: boolean, now: Millis): void {
+    if (isOpen && now >= this.#staleUntil && !this.isAnySuspected) {
+      const heardAt = Math.min(now, ...this.#monitored.map((p) => this.#peers[p]!.receivedAt));
+      this.contactAt = Math.max(this.contactAt, heardAt);
+    }
+    if (now - this.contactAt >= this.#recentMs) return;
+    for (const peer of this.#peers) peer.diedInContact = peer.isDead;
+  }
+
+  get #recentMs(): Millis {
+    return Math.min(RECENT_FRACTION * this.#failureTimeoutMs, this.heartbeatMs + RECENT_MS);
+  }
+
+  /** Whether this member can't reach a majority, although more members may be alive. */
+  get #isIsolated(): boolean {
+    const heard = this.#peers.filter(({ isUnreachable }) => !isUnreachable).length;
+    return this.#peers.some(({ isSilent }) => isSilent) && 2 * heard <= this.#peers.length;
+  }
+
+  #sendReport(): void {
+    this.#isReportSent = true;
+    // An isolated member may never be able to refute its suspicions. It reports them as silence,
+    // and to the suspects too: they may hear it, and would wait for its replies.
+    const isIsolated = this.#isIsolated;
+    const isGone = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasCrashed;
+    const report: ViewMessageBody = {
+      type: "missed",
+      silent: this.#select(({ isSilent, hasCrashed, isDead }) =>
+        (isSilent || hasCrashed) && !isDead
+      ),
+      ended: this.#select(isGone),
+    };
+    for (const [p, peer] of this.#peers.entries()) {
+      if (p !== this.#self && !isGone(peer)) this.#send(p, report);
+    }
+  }
+
+  #isExpected(p: ProcessId): boolean {
+    const { isExpected, isPinged } = this.#peers[p]!;
+    return this.#monitored.includes(p) || isExpected || isPinged;
+  }
+
+  #nextAt(): Millis {
+    let at = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
+    for (const [p, peer] of this.#peers.entries()) {
+      if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
+      at = Math.min(at, peer.timeoutAt(this.#failureTimeoutMs));
+    }
+    return at;
+  }
+
+  #select(condition: (peer: PeerState) => boolean): ProcessId[] {
+    return this.#peers.flatMap((peer, p) => condition(peer) ? [p] : []);
+  }
+}
+
+/** The detector's state for one member. */
+class PeerState {
+  #heardAt: Millis;
+  #isNew = true;
+  /**
+   * When the member was first heard after its proven death, and how often since the grace period.
+   */
+  #heardDeadAt: Millis = Infinity;
+  #heardDeadCount = 0;
+  /**
+   * The smoothed interval between heartbeats, and its deviation (Jacobson 1988, as for round
+   * trips).
+   */
+  #meanIntervalMs: Millis = 0;
+  #deviationMs: Millis = 0;
+
+  /** Whether this detector has timed the member out. */
+  isSilent = false;
+  /** Whether another member has reported it as silent. */
+  isReported = false;
+  /** Since when the member seems to have crashed; Infinity if it doesn't. */
+  crashSuspectedAt: Millis = Infinity;
+  isDead = false;
+  /** Whether the member has turned out to be alive after a report of its crash. */
+  wasRefuted = false;
+  /** Whether the member was proven dead before this process lost contact with the group. */
+  diedInContact = false;
+  /** When the member's last datagram arrived. */
+  receivedAt: Millis = -Infinity;
+  /** Whether the member has reported that it can't reach a majority. */
+  isIsolated = false;
+  isolatedUntil: Millis = Infinity;
+  /** Since when the member has kept reporting that. */
+  lacksQuorumSince: Millis = Infinity;
+  /** Whether the member owes a reply in a view change. */
+  isExpected = false;
+  /** Whether the member has been pinged and hasn't replied. */
+  isPinged = false;
+
+  constructor(firstAt: Millis) {
+    this.#heardAt = firstAt;
+  }
+
+  get hasCrashed(): boolean {
+    return this.isDead || this.crashSuspectedAt < Infinity;
+  }
+
+  get isUnreachable(): boolean {
+    return this.isSilent || this.isIsolated || this.hasCrashed;
+  }
+
+  get isSuspected(): boolean {
+    return this.isUnreachable || this.isReported;
+  }
+
+  recordHeartbeat(failureTimeoutMs: Millis, now: Millis): void {
+    if (this.#isNew) this.#heardAt = now;
+    this.#isNew = false;
+    // Cap the sample. A longer gap was a timeout or a local pause, and would distort the estimate.
+    const ms = Math.min(Math.max(0, now - this.#heardAt), failureTimeoutMs);
+    this.#deviationMs += (Math.abs(ms - this.#meanIntervalMs) - this.#deviationMs) / 4;
+    this.#meanIntervalMs += (ms - this.#meanIntervalMs) / 8;
+    this.#heardAt = Math.max(now, this.#heardAt);
+    this.isSilent = this.isReported = this.isPinged = false;
+    this.receivedAt = now;
+    this.refute(failureTimeoutMs, now);
+  }
+
+  refute(failureTimeoutMs: Millis, now: Millis): void {
+    if (!this.hasCrashed) return;
+    // A crashed process's last datagrams may arrive after the report, but not this late.
+    const graceMs = Math.min(failureTimeoutMs, REFUTED_AFTER_MS);
+    if (now - this.crashSuspectedAt >= graceMs) this.crashSuspectedAt = Infinity;
+    if (this.isDead) {
+      this.#heardDeadAt = Math.min(this.#heardDeadAt, now);
+      if (now - this.#heardDeadAt >= graceMs) this.#heardDeadCount++;
+      if (this.#heardDeadCount < REFUTING_DATAGRAMS) return;
+      this.isDead = this.diedInContact = false;
+      this.#heardDeadAt = Infinity;
+      this.#heardDeadCount = 0;
+    }
+    this.wasRefuted ||= !this.hasCrashed;
+  }
+
+  /** Starts pinging the member if it has been silent for `silentMs`. */
+  ping(silentMs: Millis, now: Millis): void {
+    if (this.isPinged || now - this.#heardAt < silentMs) return;
+    this.isPinged = true;
+    this.#heardAt = now; // The timeout starts now, since no heartbeat was expected before.
+  }
+
+  expect(from: Millis, failureTimeoutMs: Millis): void {
+    if (this.isExpected) return;
+    this.isExpected = true;
+    const reductionMs = this.isReported ? failureTimeoutMs * (1 - REPORTED_TIMEOUT_FRACTION) : 0;
+    this.#heardAt = Math.max(this.#heardAt, from - reductionMs);
+  }
+
+  discountPause(lateMs: Millis, now: Millis): void {
+    this.#heardAt = Math.max(this.#heardAt, Math.min(this.#heardAt + lateMs, now));
+  }
+
+  /** Returns when the member times out. */
+  timeoutAt(failureTimeoutMs: Millis): Millis {
+    return this.#heardAt + failureTimeoutMs + 4 * this.#deviationMs;
+  }
+}

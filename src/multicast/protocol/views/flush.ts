@@ -1,0 +1,200 @@
+/**
+ * The flush of a view change: members obtain the segments up to the cut that they are missing from
+ * other members, because the original sender may have failed.
+ *
+ * Lamport's order needs no transfers, since all members have every message that any has delivered.
+ */
+
+import { RetryTimer } from "../../../base/backoff.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { Frame, FrameOutbox } from "../frame.ts";
+import type { GroupProcess } from "../group_process.ts";
+import type { Segment } from "../transport/retained_segments.ts";
+import { Transfer } from "./transfer.ts";
+import { decodeSegmentPart, encodeSegmentParts } from "./transfer_encoding.ts";
+import { type Member, positionOf, transferRunNumber, type View } from "./view.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
+
+const FIRST_RETRY_MS: Millis = 20;
+const MAX_RETRY_MS: Millis = 250;
+
+/**
+ * A source that sends nothing for this long, plus a few round trips, may have failed, and the next
+ * one is tried.
+ */
+const SOURCE_TIMEOUT_MS: Millis = 1000;
+
+export interface FlushOutbox {
+  open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox;
+  close(run: number): void;
+  sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
+}
+
+/** This member's outstanding request for segments. */
+interface Request {
+  readonly from: ProcessId;
+  readonly transfer: Transfer;
+  /** When the source last sent a frame. */
+  heardAt: Millis;
+  readonly retryTimer: RetryTimer;
+}
+
+/** One member's part in the flush of a view. Its `GroupProcess` must be frozen. */
+export class Flush {
+  readonly #view: View;
+  readonly #self: ProcessId;
+  readonly #process: GroupProcess;
+  readonly #fragmentBytes: number;
+  readonly #outbox: FlushOutbox;
+  /** For each member, the last segment received in sequence. */
+  readonly #held: number[];
+  readonly #outgoing = new Map<number, Transfer>();
+  #request: Request | null = null;
+  #attempts = 0;
+  /** The sources tried in the current rotation. */
+  readonly #triedSources = new Set<ProcessId>();
+
+  /** The segments received since the freeze. */
+  readonly #segments: Segment[] = [];
+
+  constructor(
+    view: View,
+    self: ProcessId,
+    process: GroupProcess,
+    fragmentBytes: number,
+    outbox: FlushOutbox,
+  ) {
+    this.#view = view;
+    this.#self = self;
+    this.#process = process;
+    this.#fragmentBytes = fragmentBytes;
+    this.#outbox = outbox;
+    this.#held = [...process.held];
+  }
+
+  /** Returns the segments received since the freeze that belong to the view. */
+  segmentsUpTo(cut: readonly number[]): Segment[] {
+    return this.#segments.filter(({ sender, seq }) => seq <= cut[sender]!);
+  }
+
+  /**
+   * Returns whether all segments up to the cut have been received. If not, requests them from one
+   * source at a time.
+   */
+  obtain(
+    cut: readonly number[],
+    sources: readonly ProcessId[],
+    roundTripMs: Millis,
+    now: Millis,
+  ): boolean {
+    if (cut.every((seq, p) => seq <= this.#held[p]!)) return true;
+    const request = this.#request;
+    const isPending = request !== null && sources.includes(request.from);
+    const timeoutMs = SOURCE_TIMEOUT_MS + 4 * roundTripMs;
+    if (isPending && now < request.heardAt + timeoutMs) return false;
+    const others = sources.filter((p) => p !== this.#self);
+    if (others.length === 0) return false;
+    this.#endRequest();
+    // The order of the sources can change, so a counter might pick the same dead one again.
+    if (others.every((p) => this.#triedSources.has(p))) this.#triedSources.clear();
+    const from = others.find((p) => !this.#triedSources.has(p))!;
+    this.#triedSources.add(from);
+    this.#attempts++;
+    const run = transferRunNumber(this.#view, this.#self, this.#attempts);
+    this.#request = {
+      from,
+      transfer: this.#openTransfer(run, from, this.#self, null),
+      heardAt: now,
+      retryTimer: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
+    };
+    return false;
+  }
+
+  /** Handles another member's request for the segments after `held`. */
+  serve(member: Member, run: number, held: readonly number[]): void {
+    const to = positionOf(member, this.#view.members);
+    if (to === -1 || this.#outgoing.has(run)) return;
+    const parts = encodeSegmentParts(this.#segmentsAfter(held));
+    this.#outgoing.set(run, this.#openTransfer(run, this.#self, to, parts));
+  }
+
+  /**
+   * Handles a frame of the view that was in flight when this member froze. Such frames nearly
+   * always complete the cut.
+   */
+  receiveLateFrame({ from, firstSeq, kinds, payloads }: Frame): void {
+    for (const [i, payload] of payloads.entries()) {
+      this.#accept({ sender: from, seq: firstSeq + i, kind: kinds[i]!, payload });
+    }
+  }
+
+  /** Handles a frame of a transfer. Returns undefined if no transfer has this run number. */
+  receive(run: number, frame: Frame, now: Millis): boolean | undefined {
+    const transfer = this.#transfers().find((each) => each.run === run);
+    if (this.#request !== null && this.#request.transfer === transfer) this.#request.heardAt = now;
+    return transfer?.receive(frame, now);
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    const transfers = this.#transfers().map(({ deadline }) => deadline);
+    return Math.min(this.#request?.retryTimer.at ?? Infinity, ...transfers);
+  }
+
+  /** Drives the transfers, and repeats the outstanding request. */
+  tick(now: Millis): void {
+    for (const transfer of this.#transfers()) if (transfer.deadline <= now) transfer.tick(now);
+    if (this.#request === null) return;
+    const { from, transfer, retryTimer } = this.#request;
+    if (transfer.received !== null) {
+      for (const part of transfer.received) {
+        const segment = decodeSegmentPart(part, this.#view.members.length);
+        if (segment !== null) this.#accept(segment); // If a segment is still missing, another member is asked.
+      }
+      this.#endRequest();
+    } else if (retryTimer.due(now)) {
+      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held: this.#held });
+    }
+  }
+
+  close(): void {
+    for (const { run } of this.#transfers()) this.#outbox.close(run);
+  }
+
+  #accept(segment: Segment): void {
+    const { sender, seq } = segment;
+    if (seq !== (this.#held[sender] ?? Infinity) + 1) return;
+    this.#held[sender] = seq;
+    this.#segments.push(segment);
+  }
+
+  *#segmentsAfter(held: readonly number[]): Generator<Segment> {
+    yield* this.#process.segmentsAfter(held);
+    for (const segment of this.#segments) {
+      if (segment.seq > (held[segment.sender] ?? 0)) yield segment;
+    }
+  }
+
+  #openTransfer(
+    run: number,
+    provider: ProcessId,
+    receiver: ProcessId,
+    parts: Iterable<Uint8Array> | null,
+  ): Transfer {
+    const pair = [this.#view.members[provider]!, this.#view.members[receiver]!];
+    const frames = this.#outbox.open(run, pair, parts === null ? 1 : 0);
+    return new Transfer(run, frames, this.#fragmentBytes, parts, true);
+  }
+
+  #endRequest(): void {
+    if (this.#request !== null) this.#outbox.close(this.#request.transfer.run);
+    this.#request = null;
+  }
+
+  #transfers(): Transfer[] {
+    return [
+      ...(this.#request === null ? [] : [this.#request.transfer]),
+      ...this.#outgoing.values(),
+    ];
+  }
+}

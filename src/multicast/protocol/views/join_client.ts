@@ -1,0 +1,63 @@
+/**
+ * The joiner's side of the join protocol: it sends join requests to all known processes until it
+ * learns of a view that includes it.
+ */
+
+import { RetryTimer } from "../../../base/backoff.ts";
+import type { Millis } from "../../../base/process.ts";
+import { isSameMember, type Member, positionOf } from "./view.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
+
+const FIRST_RETRY_MS: Millis = 20;
+const MAX_RETRY_MS: Millis = 500;
+
+export class JoinClient {
+  readonly #answered = new Set<number>();
+  readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
+
+  /**
+   * Each request starts with the process's own ID if its address is forwarded; see `isForwarded`.
+   */
+  readonly #flags: readonly number[];
+
+  /** The processes that receive the requests. */
+  contacts: readonly Member[] = [];
+
+  constructor({ id }: Member, isAddressForwarded: boolean) {
+    this.#flags = isAddressForwarded ? [id] : [];
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    return this.contacts.length > 0 ? this.#retryTimer.at : Infinity;
+  }
+
+  /** Starts sending requests to these contacts, which must not include this process. */
+  start(contacts: readonly Member[]): void {
+    this.#answered.clear();
+    this.#setContacts(contacts);
+  }
+
+  recordAnswer({ id }: Member): void {
+    this.#answered.add(id);
+  }
+
+  /** Adds a group's members to the contacts. */
+  addContacts(members: readonly Member[]): void {
+    const isKnown = (member: Member) => this.contacts.some((other) => isSameMember(other, member));
+    const unknown = members.filter((member) => !isKnown(member));
+    if (unknown.length > 0) this.#setContacts([...this.contacts, ...unknown]);
+  }
+
+  /** Sends the requests if they are due. */
+  tick(now: Millis, send: (to: Member, body: ViewMessageBody) => void): void {
+    if (this.contacts.length === 0 || !this.#retryTimer.due(now)) return;
+    const body: ViewMessageBody = { type: "join", heard: [...this.#flags, ...this.#answered] };
+    for (const member of this.contacts) send(member, body);
+  }
+
+  #setContacts(contacts: readonly Member[]): void {
+    this.contacts = contacts.filter((member, i) => positionOf(member, contacts) === i);
+    this.#retryTimer.restart();
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * The members' side of the join protocol: the pending join requests. It also tracks crashed
+ * processes across views, since a join request can prove that an earlier process is dead.
+ */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import {
+  hasSameAddress,
+  hasTakenPort,
+  isSameMember,
+  type Member,
+  positionOf,
+  type View,
+} from "./view.ts";
+import { isForwarded, type ViewMessageBody } from "./view_messages.ts";
+
+/** A request expires after this long. Joiners repeat theirs twice a second. */
+const REQUEST_TTL_MS: Millis = 1500;
+
+const MAX_REQUESTS = 1000;
+
+/** The part of a `ViewProcess` that receives evidence about its members. */
+interface CurrentView {
+  readonly view: View;
+  markDead(p: ProcessId): void;
+  suspect(p: ProcessId): void;
+  wake(): void;
+}
+
+interface JoinRequest {
+  readonly member: Member;
+  readonly heard: ReadonlySet<number>;
+  readonly requestedAt: Millis;
+}
+
+export class JoinRequests {
+  readonly #requests = new Map<number, JoinRequest>();
+  /** The IDs of the processes that are proven dead, and haven't requested to join since. */
+  readonly #dead = new Set<number>();
+  /** The IDs of the processes that have seemed to crash since the current view was installed. */
+  readonly #suspected = new Set<number>();
+
+  /**
+   * Handles a join request, and returns the reply or null. `heard` lists the members that have
+   * answered the joiner.
+   */
+  receive(
+    from: Member,
+    heard: readonly number[],
+    current: CurrentView | null,
+    now: Millis,
+  ): ViewMessageBody | null {
+    const members = current?.view.members ?? [];
+    // A request from an earlier incarnation may arrive late.
+    if (members.some(({ id, incarnation }) => id === from.id && incarnation > from.incarnation)) {
+      return null;
+    }
+    this.#dead.delete(from.id);
+    this.#suspected.delete(from.id);
+    // A member that still sends requests hasn't learned yet that it was admitted. If it leaves
+    // soon, that must not look like a request to rejoin.
+    if (positionOf(from, members) === -1) this.#record(from, heard, now);
+    if (current === null) return null;
+    for (const [p, member] of members.entries()) {
+      if (isSameMember(member, from)) continue;
+      // A process has one incarnation at a time.
+      if (member.id === from.id || hasTakenPort(from, isForwarded(from, heard), member)) {
+        current.markDead(p);
+      } else if (member.name === from.name && hasSameAddress(member, from)) current.suspect(p);
+    }
+    current.wake();
+    return { type: "inside", members };
+  }
+
+  #record(member: Member, heard: readonly number[], now: Millis): void {
+    const before = this.#requests.get(member.id);
+    if (before === undefined && this.#requests.size >= MAX_REQUESTS) return;
+    if (before !== undefined && before.member.incarnation > member.incarnation) return;
+    for (const { member: other } of this.#requests.values()) {
+      const isFormer = other.id !== member.id && hasSameAddress(other, member) &&
+        (other.name === member.name || !isForwarded(member, heard));
+      if (isFormer) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
+    }
+    this.#requests.set(member.id, { member, heard: new Set(heard), requestedAt: now });
+  }
+
+  withdraw({ id }: Member): void {
+    this.#requests.delete(id);
+  }
+
+  /** Records that this member seems to have crashed. */
+  suspect({ id }: Member, current: CurrentView | null): void {
+    this.#suspected.add(id);
+    const p = current?.view.members.findIndex((member) => member.id === id) ?? -1;
+    if (p !== -1) current!.suspect(p);
+  }
+
+  /** Records that this member is proven dead. */
+  markDead({ id }: Member, current: CurrentView | null): void {
+    this.#dead.add(id);
+    if (current !== null) this.#reportDead(current);
+  }
+
+  /**
+   * Call this when a view is installed. Drops its members' requests, and passes known crashes on to
+   * it.
+   */
+  onViewInstalled(current: CurrentView): void {
+    for (const { id } of current.view.members) this.#requests.delete(id);
+    // The view may have been decided before some of its members were known to be dead.
+    this.#reportDead(current);
+    for (const [p, { id }] of current.view.members.entries()) {
+      if (this.#suspected.has(id)) current.suspect(p);
+    }
+    this.#suspected.clear(); // A false suspicion must not end every later view.
+  }
+
+  #reportDead(current: CurrentView): void {
+    for (const [p, { id }] of current.view.members.entries()) {
+      if (this.#dead.has(id)) current.markDead(p);
+    }
+  }
+
+  /** Returns the processes whose requests haven't expired. */
+  pending(now: Millis): Member[] {
+    for (const [id, { requestedAt }] of this.#requests) {
+      if (now - requestedAt > REQUEST_TTL_MS) this.#requests.delete(id);
+    }
+    return [...this.#requests.values()].map(({ member }) => member);
+  }
+
+  /**
+   * Returns the joiners that all these members have answered. A joiner that only some members can
+   * reach would be excluded again immediately.
+   */
+  admissible(by: readonly Member[], now: Millis): Member[] {
+    return this.pending(now).filter((member) => {
+      const { heard } = this.#requests.get(member.id)!;
+      return by.every(({ id }) => heard.has(id)) &&
+        !by.some((other) => isSameMember(other, member));
+    });
+  }
+}

@@ -1,0 +1,83 @@
+/** Encodes the contents of transfers: a group's state for joiners, and the segments of a flush. */
+
+import { sumBy } from "../../../base/sum.ts";
+import { concatBytes } from "../fragmentation.ts";
+import { isValidPayload, SegmentKind } from "../frame.ts";
+import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
+import type { Segment } from "../transport/retained_segments.ts";
+import type { Member } from "./view.ts";
+
+/** The application's state is split into parts of this size. */
+const PART_BYTES = 64 * 1024;
+
+/** A segment's header: its sender, sequence number and kind. */
+const SEGMENT_HEADER_BYTES = 9;
+
+/** A group's state at the boundary of a view. */
+export interface GroupState {
+  /** The number of delivered messages of each process, by ID. */
+  readonly delivered: ReadonlyMap<number, number>;
+  /** The counts that are higher in the application's state: in `fifo` and `causal` order, a provider may
+   * have delivered messages before it was excluded that the group will deliver only later. */
+  readonly ahead?: ReadonlyMap<number, number>;
+  /** The application's serialized state. */
+  readonly application: Uint8Array;
+}
+
+/** Returns the number of delivered messages of each member, by position. */
+export function deliveredByPosition(
+  members: readonly Member[],
+  { delivered }: GroupState,
+): number[] {
+  return members.map(({ id }) => delivered.get(id) ?? 0);
+}
+
+export function* encodeStateParts(
+  { delivered, ahead, application }: GroupState,
+): Generator<Uint8Array> {
+  // A process that is ahead has two entries. Earlier releases read only the second.
+  const extra = [...ahead ?? []];
+  const missing = extra.filter(([id]) => !delivered.has(id)).map((
+    [id],
+  ): [number, number] => [id, 0]);
+  yield writePositions([...extra, ...delivered, ...missing]);
+  for (let at = 0; at < application.length; at += PART_BYTES) {
+    yield application.subarray(at, at + PART_BYTES);
+  }
+}
+
+export function decodeStateParts([first, ...rest]: readonly Uint8Array[]): GroupState {
+  const delivered = new Map<number, number>();
+  const ahead = new Map<number, number>();
+  // If the part was truncated, only whole positions count.
+  for (let i = 0; first !== undefined && i + 1 <= positionCount(first); i++) {
+    const id = processAt(first, i);
+    if (delivered.has(id)) ahead.set(id, delivered.get(id)!);
+    delivered.set(id, seqAt(first, i));
+  }
+  const bytes = sumBy(rest, (part) => part.length);
+  return { delivered, ...(ahead.size > 0 && { ahead }), application: concatBytes(rest, bytes) };
+}
+
+/** Encodes each segment as one part. */
+export function* encodeSegmentParts(segments: Iterable<Segment>): Generator<Uint8Array> {
+  for (const { sender, seq, kind, payload } of segments) {
+    const part = new Uint8Array(SEGMENT_HEADER_BYTES + payload.length);
+    const view = new DataView(part.buffer);
+    view.setUint32(0, sender);
+    view.setUint32(4, seq);
+    view.setUint8(8, kind);
+    part.set(payload, SEGMENT_HEADER_BYTES);
+    yield part;
+  }
+}
+
+/** Decodes a segment of a view of `size` members. Returns null if it is malformed. */
+export function decodeSegmentPart(part: Uint8Array, size: number): Segment | null {
+  if (part.length < SEGMENT_HEADER_BYTES) return null;
+  const view = new DataView(part.buffer, part.byteOffset, part.length);
+  const kind = view.getUint8(8);
+  const payload = part.subarray(SEGMENT_HEADER_BYTES);
+  if (kind > SegmentKind.order || !isValidPayload(kind, payload, size)) return null;
+  return { sender: view.getUint32(0), seq: view.getUint32(4), kind, payload };
+}

@@ -1,0 +1,340 @@
+/**
+ * The view change protocol: single-decree Paxos (Lamport 1998, "The Part-Time Parliament"), with
+ * one instance per view. A majority of the members decides the view's successor: the next members,
+ * and the cut.
+ *
+ * ```text
+ * 1a  coordinator ──► all   freeze b       b is above every ballot that it has seen
+ * 1b  member ──► coord.     frozen         promises to ignore lower ballots, freezes, and reports
+ *                                          its segments and its accepted proposal, if any
+ * 2a  coordinator ──► all   propose b, s   once a quorum has promised; s is the accepted proposal
+ *                                          with the highest ballot, or else a new successor
+ * 2b  member ──► coord.     accept         unless it has promised a higher ballot
+ *     coordinator ──► all   decided        once a quorum has accepted
+ * ```
+ *
+ * Freezing and promising are one step. So the cut in a proposal covers every message that any
+ * survivor has delivered, and no member delivers more afterwards.
+ */
+
+import { sum } from "../../../base/sum.ts";
+import { RetryTimer } from "../../../base/backoff.ts";
+import { assert } from "../../../base/assert.ts";
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import { MAX_GROUP_SIZE } from "../frame.ts";
+import { hasBrokenLink } from "./view_proposal.ts";
+import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
+import type { Accepted, Frozen, ViewMessageBody } from "./view_messages.ts";
+
+/** The state that a member reports when it freezes. */
+export type FrozenState = Pick<Frozen, "held" | "time" | "unheard" | "hasState">;
+
+/** What a view change needs from its member. The methods must not call back into it. */
+export interface ViewChangeContext {
+  /** Freezes the member in this view, if it isn't yet, and returns its state. */
+  freeze(): FrozenState;
+  /** Sends a message to another member of the view. */
+  sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
+  /**
+   * Returns a new proposal, given the promises of the reachable members; null if none is possible.
+   */
+  plan(promises: ReadonlyMap<ProcessId, Frozen>): Successor | null;
+  /**
+   * Returns whether this member has all segments up to the cut. If not, requests them from
+   * `sources`.
+   */
+  obtain(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
+  /** Whether these survivors may continue as a minority, all other members being dead. */
+  mayContinue(survivors: readonly ProcessId[]): boolean;
+}
+
+/** The part of the failure detector that a coordinator consults. */
+export interface Suspicions {
+  /** Whether p seems to have crashed, or is proven dead. */
+  hasCrashed(p: ProcessId): boolean;
+  /** Whether p is proven dead. */
+  isDead(p: ProcessId): boolean;
+  /** Whether p has crashed, or has been silent for too long. */
+  isUnreachable(p: ProcessId): boolean;
+  readonly heartbeatMs: Millis;
+}
+
+const FIRST_RETRY_MS: Millis = 20;
+
+/**
+ * Members that have answered also receive the retries, which show them that the coordinator is
+ * alive.
+ */
+const MAX_RETRY_MS: Millis = 250;
+
+/** One member's part in a view change, as both acceptor and coordinator. */
+export class ViewChange {
+  readonly #view: View;
+  readonly #self: ProcessId;
+  readonly #context: ViewChangeContext;
+  readonly #detector: Suspicions;
+  /** The highest ballot seen. Lower ones are ignored. */
+  #promised = 0;
+  #accepted: Accepted | null = null;
+  /**
+   * The proposal that this member will accept once it has the segments up to the cut, and its
+   * proposer.
+   */
+  #pending: (Accepted & { readonly from: ProcessId }) | null = null;
+  /** This member's own ballot, while it coordinates; 0 otherwise. */
+  #ballot = 0;
+  readonly #promises = new Map<ProcessId, Frozen>();
+  /** The number of promises at the last check, and when it last changed. */
+  #promiseCount = 0;
+  #promiseCountAt: Millis = -Infinity;
+  #proposal: Successor | null = null;
+  /**
+   * The ballot of this member's latest freely chosen proposal, as opposed to one that it had to
+   * repeat.
+   */
+  #freeBallot = 0;
+  readonly #acceptors = new Set<ProcessId>();
+  readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
+
+  /** The decision; null until this member learns it. */
+  decided: Successor | null = null;
+  /** Whether this member made the decision, and so has to announce it. */
+  isDecider = false;
+
+  constructor(view: View, self: ProcessId, context: ViewChangeContext, detector: Suspicions) {
+    this.#view = view;
+    this.#self = self;
+    this.#context = context;
+    this.#detector = detector;
+  }
+
+  get isFrozen(): boolean {
+    return this.#promised > 0;
+  }
+
+  /** Whether this member's ballot is the highest that it knows of. */
+  get isCoordinating(): boolean {
+    return this.#ballot > 0 && this.#ballot === this.#promised && this.decided === null;
+  }
+
+  /** The members whose replies the coordinator is waiting for. */
+  get awaited(): ProcessId[] {
+    if (!this.isCoordinating) return [];
+    const present = this.#proposal === null ? this.#promises : this.#acceptors;
+    return this.#members().filter((p) => !present.has(p));
+  }
+
+  /** When to call `tick` next. */
+  get deadline(): Millis {
+    return this.isCoordinating ? this.#retryTimer.at : Infinity;
+  }
+
+  /** Starts coordinating, with a ballot above all that this member has seen. */
+  start(): void {
+    if (this.decided !== null) return;
+    const round = Math.floor(this.#promised / BALLOTS_PER_ROUND) + 1;
+    this.#ballot = round * BALLOTS_PER_ROUND + this.#self;
+    this.#promises.clear();
+    this.#acceptors.clear();
+    this.#proposal = null;
+    this.#retryTimer.restart();
+    this.#promises.set(this.#self, this.#freeze(this.#ballot));
+  }
+
+  /** Handles a message from another member of this view. */
+  receive(from: ProcessId, body: ViewMessageBody): void {
+    if (this.decided !== null) {
+      const isRequest = body.type === "freeze" || body.type === "propose";
+      if (isRequest) {
+        this.#context.sendViewMessage(from, { type: "decided", successor: this.decided });
+      }
+      return;
+    }
+    switch (body.type) {
+      case "freeze":
+        if (this.#rejectIfOutbid(from, body.ballot)) return;
+        return this.#context.sendViewMessage(from, this.#freeze(body.ballot));
+      case "propose":
+        return this.#receiveProposal({ ...body, from });
+      case "frozen":
+        if (body.ballot === this.#ballot) this.#promises.set(from, body);
+        return;
+      case "accept":
+        if (body.ballot === this.#ballot) this.#acceptors.add(from);
+        return;
+      case "outbid":
+        if (this.#ballot > 0) this.#promised = Math.max(this.#promised, body.ballot);
+        return;
+    }
+  }
+
+  /** Records a decision that another process has announced. */
+  learn(successor: Successor): void {
+    this.decided ??= successor;
+  }
+
+  /**
+   * Accepts a pending proposal and, as the coordinator, proposes, decides and repeats unanswered
+   * requests.
+   */
+  tick(now: Millis): void {
+    this.#acceptPending(now);
+    if (!this.isCoordinating) return;
+    if (this.#proposal === null) this.#propose(now);
+    if (this.#proposal !== null && this.isDecided(this.#proposal)) {
+      this.decided = this.#proposal;
+      this.isDecider = true;
+      return;
+    }
+    if (this.#isProposalOutdated) this.start();
+    if (!this.#retryTimer.due(now)) return;
+    const body = this.#currentRequest();
+    for (const p of this.#members()) if (p !== this.#self) this.#context.sendViewMessage(p, body);
+  }
+
+  /**
+   * Whether this member's proposal includes a member that has since become unreachable, and may
+   * still be replaced.
+   */
+  get #isProposalOutdated(): boolean {
+    return this.#proposal !== null && this.#freeBallot === this.#ballot &&
+      this.#staying(this.#proposal).some((p) => this.#detector.isUnreachable(p));
+  }
+
+  #currentRequest(): ViewMessageBody {
+    const ballot = this.#ballot;
+    if (this.#proposal === null) return { type: "freeze", ballot };
+    return { type: "propose", ballot, successor: this.#proposal };
+  }
+
+  /** If a higher ballot is known, sends it to the coordinator and returns true. */
+  #rejectIfOutbid(from: ProcessId, ballot: number): boolean {
+    if (ballot >= this.#promised) return false;
+    this.#context.sendViewMessage(from, { type: "outbid", ballot: this.#promised });
+    return true;
+  }
+
+  #freeze(ballot: number): Frozen {
+    const state = this.#context.freeze();
+    this.#promised = ballot;
+    return { type: "frozen", ballot, ...state, accepted: this.#accepted };
+  }
+
+  #receiveProposal(proposal: Accepted & { readonly from: ProcessId }): void {
+    if (this.#rejectIfOutbid(proposal.from, proposal.ballot)) return;
+    this.#context.freeze();
+    this.#promised = proposal.ballot;
+    this.#pending = proposal;
+  }
+
+  /**
+   * Accepts a proposal only once this member has all segments up to its cut, so that others can
+   * later obtain them from the acceptors.
+   */
+  #acceptPending(now: Millis): void {
+    if (this.#pending === null || this.decided !== null) return;
+    const { from, ballot, successor } = this.#pending;
+    if (ballot < this.#promised) this.#pending = null;
+    else if (this.#context.obtain(successor, [from], now)) {
+      this.#accepted = { ballot, successor };
+      this.#pending = null;
+      this.#context.sendViewMessage(from, { type: "accept", ballot });
+    }
+  }
+
+  /** Proposes once a quorum has promised and all other members are unreachable. */
+  #propose(now: Millis): void {
+    // Refresh the own promise: members that were unreachable may be back.
+    this.#promises.set(this.#self, this.#freeze(this.#ballot));
+    // A member that has failed since its promise can't supply the segments that only it has.
+    for (const p of this.#promises.keys()) {
+      if (this.#detector.isUnreachable(p)) this.#promises.delete(p);
+    }
+    if (this.#promises.size !== this.#promiseCount) {
+      this.#promiseCount = this.#promises.size;
+      this.#promiseCountAt = now;
+      if (hasBrokenLink(this.#promises)) this.#retryTimer.restart();
+    }
+    if (!this.hasQuorum(this.#promises)) return;
+    if (this.awaited.some((p) => !this.#detector.isUnreachable(p))) return;
+    // Just after a partition heals, some members haven't heard each other yet. They will send
+    // updated promises.
+    if (
+      now < this.#promiseCountAt + 3 * this.#detector.heartbeatMs && hasBrokenLink(this.#promises)
+    ) return;
+    const successor = this.choose(this.#promises);
+    if (successor === null) return;
+    // Prefer the members that have accepted the proposal, then those with the most segments.
+    const sources = [...this.#promises].sort(([, a], [, b]) =>
+      (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
+    ).map(([p]) => p);
+    if (!this.#context.obtain(successor, sources, now)) return;
+    if (this.#highestAccepted(this.#promises) === null) this.#freeBallot = this.#ballot;
+    this.#proposal = successor;
+    this.#accepted = { ballot: this.#ballot, successor };
+    this.#acceptors.add(this.#self);
+    this.#retryTimer.restart();
+  }
+
+  /** Returns the value to propose: one that may already have been decided, or else a new one. */
+  protected choose(promises: ReadonlyMap<ProcessId, Frozen>): Successor | null {
+    return this.#highestAccepted(promises)?.successor ?? this.#context.plan(promises);
+  }
+
+  /** Returns the accepted proposal that may have been decided, or null. */
+  #highestAccepted(promises: ReadonlyMap<ProcessId, Frozen>): Accepted | null {
+    const accepted = [...promises.values()].reduce<Accepted | null>(
+      (best, { accepted: each }) => (each?.ballot ?? 0) > (best?.ballot ?? 0) ? each : best,
+      null,
+    );
+    // Only this member could have decided its own proposal, and it didn't. Nothing had been decided
+    // before either, or it would have had to propose that.
+    return accepted?.ballot === this.#freeBallot ? null : accepted;
+  }
+
+  /**
+   * Whether enough members have accepted. That takes a quorum, and also enough of the staying
+   * members, since they supply the segments that the others may be missing.
+   */
+  protected isDecided(successor: Successor): boolean {
+    const staying = this.#staying(successor);
+    const accepted = staying.filter((p) => this.#acceptors.has(p));
+    const allReachableAccepted = staying.every((p) =>
+      this.#acceptors.has(p) || this.#detector.isUnreachable(p)
+    );
+    // If all staying members have crashed, none of them will ever accept.
+    return this.hasQuorum(this.#acceptors) && (2 * accepted.length > staying.length ||
+      (accepted.length > 0 && allReachableAccepted) || staying.every((p) =>
+        this.#detector.hasCrashed(p)
+      ));
+  }
+
+  /** Returns the members of this view that are also in the next one. */
+  #staying({ members }: Successor): ProcessId[] {
+    return this.#members().filter((p) => positionOf(this.#view.members[p]!, members) !== -1);
+  }
+
+  /**
+   * Whether the live members among `present` are a quorum. Dead members don't count: a few could
+   * otherwise continue without the other live ones, and the segments that only the dead had would
+   * be missing.
+   */
+  protected hasQuorum(present: { has(p: ProcessId): boolean }): boolean {
+    const dead = this.#members().filter((p) => this.#detector.isDead(p));
+    const alive = this.#members().filter((p) => present.has(p) && !this.#detector.hasCrashed(p));
+    const size = this.#view.members.length;
+    return isQuorum(size, alive.length, dead.length, () => this.#context.mayContinue(alive));
+  }
+
+  #members(): ProcessId[] {
+    return this.#view.members.map((_, p) => p);
+  }
+}
+
+/** Ballots are ordered by round, then by the coordinator's position. */
+const BALLOTS_PER_ROUND = 256;
+assert(BALLOTS_PER_ROUND > MAX_GROUP_SIZE, "no two members have the same ballot");
+
+export function coordinatorOf(ballot: number): ProcessId {
+  return ballot % BALLOTS_PER_ROUND;
+}

@@ -1,0 +1,53 @@
+/** The options and the replaceable components that all views of a group share. */
+
+import type { Millis, Order } from "../../../base/process.ts";
+import type { GroupOutbox } from "../frame.ts";
+import { type GroupOptions, GroupProcess } from "../group_process.ts";
+import type { GroupLimits } from "../limits.ts";
+import type { PathOptions } from "../limits.ts";
+import type { Member } from "./view.ts";
+import { ViewChange } from "./view_change.ts";
+import { planSuccessor } from "./view_proposal.ts";
+
+export interface ViewOptions extends Omit<PathOptions, "fragmentBytes"> {
+  readonly order: Order;
+  /** The largest fragment in a group of `size` processes, in bytes. */
+  readonly fragmentBytes: (size: number) => number;
+  /** Overrides of the default limits. */
+  readonly limits?: Partial<GroupLimits>;
+  /** See `GroupOptions`. */
+  readonly datagramBytes?: number;
+  /**
+   * How long a member may be silent before it is suspected; Infinity if the members never change.
+   */
+  readonly failureTimeoutMs: Millis;
+  /**
+   * Whether these survivors may continue without a majority when all others are proven dead; see
+   * `isQuorum`. False by default.
+   */
+  readonly mayContinue?: (minority: Minority) => boolean;
+  /** Whether this process's address is forwarded to it by NAT or a proxy. */
+  readonly isAddressForwarded?: boolean | undefined;
+}
+
+/** The state of a view that has lost its majority. */
+export interface Minority {
+  readonly survivors: readonly Member[];
+  /** The members that are proven dead. */
+  readonly dead: readonly Member[];
+  /** The dead members that may have continued without the survivors before they died. */
+  readonly deadAfterGap: readonly Member[];
+}
+
+/** Factories for the components of a view. The simulator replaces them to plant bugs. */
+export interface ViewParts {
+  makeProcess(options: GroupOptions, outbox: GroupOutbox): GroupProcess;
+  makeViewChange(...args: ConstructorParameters<typeof ViewChange>): ViewChange;
+  planSuccessor: typeof planSuccessor;
+}
+
+export const VIEW_PARTS: ViewParts = {
+  makeProcess: (options, outbox) => new GroupProcess(options, outbox),
+  makeViewChange: (...args) => new ViewChange(...args),
+  planSuccessor,
+};

@@ -1,0 +1,78 @@
+/**
+ * Builds a coordinator's proposal: the members of the next view, and the cut of the current one.
+ */
+
+import type { ProcessId } from "../../../base/process.ts";
+import { MAX_GROUP_SIZE } from "../frame.ts";
+import type { Member, Successor, View } from "./view.ts";
+import type { Frozen } from "./view_messages.ts";
+
+/** The members that can't be in the next view. */
+interface Departures {
+  readonly leaving: readonly ProcessId[];
+  hasCrashed(p: ProcessId): boolean;
+}
+
+/**
+ * Returns a proposal, or null if no staying member has the group's state.
+ *
+ * @param promises The state of each reachable member.
+ * @param joiners The processes to admit.
+ * @param chooseCut Picks a stream's cut from the segment counts of all live members, including
+ * leaving ones: a dead member may have delivered a message that only a leaving one has. In
+ * Lamport's order it is the minimum, since no member can have delivered more. In the other orders
+ * it is the maximum, which the flush then distributes.
+ */
+export function planSuccessor(
+  view: View,
+  promises: ReadonlyMap<ProcessId, Frozen>,
+  { leaving, hasCrashed }: Departures,
+  joiners: readonly Member[],
+  chooseCut: (...held: readonly number[]) => number,
+): Successor | null {
+  const alive = [...promises].filter(([p]) => !hasCrashed(p)).sort(([p], [q]) => p - q);
+  const staying = alive.filter(([p]) => !leaving.includes(p));
+  // If all members want to leave, one stays a little longer, in case a process is joining.
+  const isLast = !staying.some(([, { hasState }]) => hasState);
+  const last = isLast ? alive.filter(([, { hasState }]) => hasState).slice(0, 1) : [];
+  const stayers = selectConnected(view, new Map([...staying, ...last]));
+  const withState = stayers.filter((p) => promises.get(p)!.hasState);
+  if (withState.length === 0) return null;
+  // A member that is still waiting for the state becomes a joiner of the next view.
+  const withoutState = stayers.filter((p) => !promises.get(p)!.hasState);
+  const members = [
+    ...[...withState, ...withoutState].map((p) => view.members[p]!),
+    ...joiners.slice(0, MAX_GROUP_SIZE - stayers.length),
+  ];
+  return {
+    members,
+    left: leaving.filter((p) => !stayers.includes(p)),
+    joiners: members.map((_, p) => p).slice(withState.length),
+    cut: view.members.map((_, p) => chooseCut(...alive.map(([, { held }]) => held[p]!))),
+    time: Math.max(...[...promises.values()].map(({ time }) => time)),
+  };
+}
+
+/** Whether two of these members can't reach each other. */
+export function hasBrokenLink(promises: ReadonlyMap<ProcessId, Frozen>): boolean {
+  return [...promises.values()].some(({ unheard }) => unheard.some((p) => promises.has(p)));
+}
+
+/**
+ * Returns members that can all reach each other, since a view in which two can't is blocked. Of two
+ * such members, the one with the state stays, or else the one with fewer broken links. If that
+ * leaves no majority, all stay.
+ */
+function selectConnected(view: View, promises: ReadonlyMap<ProcessId, Frozen>): ProcessId[] {
+  const all = [...promises.keys()];
+  const isBroken = (p: ProcessId, q: ProcessId) =>
+    promises.get(p)!.unheard.includes(q) || promises.get(q)!.unheard.includes(p);
+  const brokenLinks = new Map(all.map((p) => [p, all.filter((q) => isBroken(p, q)).length]));
+  const chosen: ProcessId[] = [];
+  const score = (p: ProcessId) =>
+    (promises.get(p)!.hasState ? all.length : 0) - brokenLinks.get(p)!;
+  for (const p of all.toSorted((a, b) => score(b) - score(a) || a - b)) {
+    if (!chosen.some((q) => isBroken(p, q))) chosen.push(p);
+  }
+  return 2 * chosen.length > view.members.length ? chosen.sort((a, b) => a - b) : all;
+}

@@ -1,0 +1,79 @@
+/** The outbox of a view-synchronous group, and the events that it reports. */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { Departure } from "../../../base/view_record.ts";
+import type { FrameOutbox } from "../frame.ts";
+import { type Member, positionOf, type Successor, type View } from "./view.ts";
+import type { ViewMessage } from "./view_messages.ts";
+
+/** A former member, and why it is gone. */
+export interface Departed {
+  readonly member: Member;
+  readonly why: Departure;
+}
+
+export type ViewSyncEvent =
+  /**
+   * A new view. `joined` and `left` are the changes since this process's last view, and are empty
+   * in its first.
+   */
+  | {
+    readonly type: "view";
+    readonly number: number;
+    readonly members: readonly Member[];
+    readonly joined: readonly Member[];
+    readonly left: readonly Departed[];
+    /** Since when this process was blocked by the view change. */
+    readonly since: Millis;
+  }
+  /**
+   * This process has no quorum, because these members are unreachable. The list is empty when the
+   * quorum is back.
+   */
+  | { readonly type: "halted"; readonly from: readonly Member[] }
+  /** The others have excluded this process, which is now rejoining. */
+  | { readonly type: "outside" };
+
+/** The network below and the application above. The methods must not call back into the group. */
+export interface ViewSyncOutbox {
+  /** Opens a channel for frames with this run number, between these members. */
+  open(run: number, members: readonly Member[], self: number): FrameOutbox;
+  /** Closes the channel with this run number. */
+  close(run: number): void;
+  /** Sends a membership message, which may be lost. */
+  sendViewMessage(to: Member, message: ViewMessage): void;
+  /** This process has multicast its message `seq`, counted from 1. */
+  multicasted(seq: number, time: number, sizeBytes: number): void;
+  /** A message from the process with this ID has been received from the network. */
+  received(sender: number, seq: number, time: number): void;
+  /** Delivers a message to the application, which may read `payload` but not keep it. */
+  deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
+  /** Returns the application's current state, for a joiner. */
+  save(): Uint8Array;
+  /**
+   * Replaces the application's state after missed deliveries. In `fifo` and `causal` order, this
+   * process may have delivered messages that the others haven't. They will deliver them later, but
+   * this process doesn't deliver them again.
+   */
+  restore(state: Uint8Array): void;
+  onEvent(event: ViewSyncEvent): void;
+}
+
+/**
+ * Returns the members that aren't in the next view, with the reasons. A member that is rejoining
+ * doesn't count as crashed, although its former incarnation has ended.
+ */
+export function listDepartures(
+  { members }: View,
+  successor: Successor,
+  detector: { hasCrashed(p: ProcessId): boolean },
+  joiners: readonly Member[],
+): Departed[] {
+  const present = new Set([...successor.members, ...joiners].map(({ id }) => id));
+  return members.flatMap((member, p) => {
+    if (positionOf(member, successor.members) !== -1) return [];
+    const hasCrashed = detector.hasCrashed(p) && !present.has(member.id);
+    const why = successor.left.includes(p) ? "left" : hasCrashed ? "ended" : "silent";
+    return [{ member, why }];
+  });
+}

@@ -1,0 +1,215 @@
+/** Summarizes the findings of a comparison in a few sentences. */
+
+import { formatInteger } from "../../base/plural.ts";
+import {
+  permanentlyLost,
+  promisedProperties,
+  type PromisedProperty,
+  type RunEvent,
+  runTitle,
+} from "../../report/run_event.ts";
+
+/**
+ * Returns the sentences, possibly none. Runs that were `cutShort` contribute only their violations.
+ */
+export function summarizeRuns(
+  runs: readonly RunEvent[],
+  cutShort: ReadonlySet<RunEvent> = new Set(),
+): string[] {
+  const whole = runs.filter((run) => !cutShort.has(run));
+  const comparable = whole.filter(({ peers, rounds }) => peers >= 2 && rounds > 0);
+  const disordered = comparable.filter(isDisordered);
+  return [
+    ...(runs.length > 0 && runs.every(isEmpty) ? [NOTHING_MULTICAST] : []),
+    ...runs.flatMap(describeViolations),
+    ...disordered.map(describeDisorder),
+    ...Map.groupBy(comparable.filter(isOrdered), describeAllProcesses).values().flatMap(
+      describeOrder,
+    ),
+    ...describeCost(comparable),
+  ];
+}
+
+const NOTHING_MULTICAST =
+  "Nothing was multicast, so there was nothing to order, and no promise could be broken.";
+
+/** Whether it is known that no message was multicast or planned. */
+function isEmpty({ messages, messagesPerPeer, rounds, properties }: RunEvent): boolean {
+  return messages === 0 && messagesPerPeer === 0 && rounds === 0 &&
+    properties.integrity === "holds";
+}
+
+/** Returns the violated properties among those that the run was checked for. */
+function violatedProperties(run: RunEvent): PromisedProperty[] {
+  const { demanded = promisedProperties(run), properties } = run;
+  return demanded.filter((property) => properties[property] === "violated");
+}
+
+function describeViolations(run: RunEvent): string[] {
+  const broken = violatedProperties(run);
+  if (broken.length === 0) return [];
+  const kind = run.demanded === undefined ? "promised" : "checked";
+  const what = broken.length === 1 ? `a ${kind} property was` : `${kind} properties were`;
+  return [`With ${runTitle(run)}, ${what} violated: ${formatList(broken)}.`];
+}
+
+/**
+ * Whether all processes are known to have delivered everything in one order. The last messages of a
+ * crashed process may be lost.
+ */
+function isOrdered(run: RunEvent): boolean {
+  const { roundsOutOfOrder, lost, rounds, messages, properties, views } = run;
+  return roundsOutOfOrder === 0 && lost === 0 && (rounds === messages || views !== undefined) &&
+    properties.agreement === "holds" && properties.total === "holds";
+}
+
+/** Whether the processes are known to have disagreed. */
+function isDisordered({ roundsOutOfOrder }: RunEvent): boolean {
+  return roundsOutOfOrder !== null && roundsOutOfOrder > 0;
+}
+
+function describeDisorder(run: RunEvent): string {
+  const { rounds, roundsOutOfOrder, undelivered = 0 } = run;
+  const title = runTitle(run);
+  const where = rounds === 1
+    ? "the only round"
+    : `${formatInteger(roundsOutOfOrder!)} of ${formatInteger(rounds)} rounds`;
+  const lostCount = permanentlyLost(run) ?? 0;
+  const shortfalls = [
+    ...(lostCount > 0 ? [describeMissing(lostCount)] : []),
+    ...(undelivered > 0 ? [describePending(undelivered)] : []),
+  ];
+  const why = [...shortfalls, ...explain(run)].join(", and ");
+  return `${SENTENCE_STARTS.get(title) ?? `With ${title}`}, ${
+    describeProcesses(run)
+  } disagreed in ` +
+    `${where}${why === "" ? "" : `: ${why}`}.`;
+}
+
+function describeMissing(lost: number): string {
+  return lost === 1 ? "1 delivery is missing" : `${formatInteger(lost)} deliveries are missing`;
+}
+
+function describePending(undelivered: number): string {
+  return `${
+    undelivered === 1 ? "1 delivery was" : `${formatInteger(undelivered)} deliveries were`
+  } still ` +
+    "due when the run ended";
+}
+
+/**
+ * Explains why processes disagreed although the order kept its promises. Empty if it didn't, or if
+ * the reason is unknown.
+ */
+function explain(run: RunEvent): string[] {
+  const { order, properties, lost } = run;
+  if (properties.total === "holds" && lost !== null && lost > 0) {
+    return ["what was delivered came in the same order everywhere"];
+  }
+  if (promisedProperties(run).some((property) => properties[property] === "violated")) return [];
+  switch (order) {
+    case "none":
+      return ["each process delivered the messages in its own order"];
+    case "fifo":
+      return [
+        "each sender's messages came in order, but messages from different senders didn't" +
+        (properties.causal === "violated" ? ", and an answer even came before its question" : ""),
+      ];
+    case "causal":
+      return [
+        "messages came after everything that they may depend on, but those that don't depend on each " +
+        "other came in any order",
+      ];
+    default:
+      return [];
+  }
+}
+
+/** The start of a sentence about each order. */
+const SENTENCE_STARTS: ReadonlyMap<string, string> = new Map([
+  ["none", "Without coordination (none)"],
+  ["fifo", "With fifo"],
+  ["causal", "With vector clocks (causal)"],
+]);
+
+/** Returns one sentence for all runs of the same size that delivered in a total order. */
+function describeOrder(runs: readonly RunEvent[]): string[] {
+  const [first] = runs;
+  if (first === undefined) return [];
+  const allProcesses = describeAllProcesses(first);
+  const rounds = new Set(runs.map((run) => run.rounds));
+  const orders = formatList(runs.map(runTitle));
+  if (rounds.size === 1 && first.rounds === 1) {
+    return [`With ${orders}, ${allProcesses} delivered the only message.`];
+  }
+  const messages = rounds.size === 1
+    ? `the same ${formatInteger(first.rounds)} messages`
+    : "the same messages";
+  return [`With ${orders}, ${allProcesses} delivered ${messages} in the same order.`];
+}
+
+/** Compares the latency of total order with that of an order without it. */
+function describeCost(runs: readonly RunEvent[]): string[] {
+  const baseline = runs.find((run) => isDisordered(run) && run.latencyMs !== null);
+  if (baseline === undefined) return [];
+  const slower = runs.filter((run) =>
+    isOrdered(run) && run.latencyMs !== null && run.latencyMs.p50 > baseline.latencyMs!.p50
+  );
+  if (slower.length === 0) return [];
+  const describeLatency = (run: RunEvent) =>
+    `${formatMs(run.latencyMs!.p50)} with ${runTitle(run)}`;
+  const reasons = new Set(slower.flatMap(({ order }) => LATENCY_CAUSES.get(order) ?? []));
+  return [
+    `That is the price of order: median latency was ${
+      formatList(slower.map(describeLatency))
+    }, and ` +
+    `${describeLatency(baseline)}.${[...reasons].map((reason) => ` ${reason}`).join("")}`,
+    ...[...slower, baseline].flatMap(describeLatencyCoverage),
+  ];
+}
+
+/** Says how many messages a latency covers, if it doesn't cover all. */
+function describeLatencyCoverage(run: RunEvent): string[] {
+  const { messages, latencyMessages, latencyOf } = run;
+  if (latencyMessages === undefined || messages === null) return [];
+  const whose = latencyOf === "last-delivery" ? "everybody" : "their senders";
+  return [
+    `For ${runTitle(run)}, this counts only the ${formatInteger(latencyMessages)} of ${
+      formatInteger(messages)
+    } ` +
+    `messages that ${whose} delivered.`,
+  ];
+}
+
+const LATENCY_CAUSES: ReadonlyMap<string, string> = new Map([
+  [
+    "lamport",
+    "lamport waits until no earlier message can arrive, and until everybody is known to have the " +
+    "message.",
+  ],
+  ["sequencer", "sequencer waits for the decision of one process on every message."],
+]);
+
+function describeProcesses({ peers, views }: RunEvent): string {
+  if (views !== undefined) return `those ${AT_THE_END}`;
+  return peers === 2 ? "the two processes" : `the ${peers} processes`;
+}
+
+function describeAllProcesses({ peers, views }: RunEvent): string {
+  if (views !== undefined) return `all ${AT_THE_END}`;
+  return peers === 2 ? "both processes" : `all ${peers} processes`;
+}
+
+/** If the membership changed, only these processes can be compared. */
+const AT_THE_END = "who were in the group at the end";
+
+/** Formats a list as `a`, `a and b`, or `a, b and c`. */
+function formatList(items: readonly string[]): string {
+  if (items.length < 2) return items.join("");
+  return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
+}
+
+/** Short durations get one decimal. */
+function formatMs(ms: number): string {
+  return `${ms < 10 ? ms.toFixed(1) : formatInteger(Math.round(ms))} ms`;
+}

@@ -1,0 +1,43 @@
+/**
+ * The state of the simulated application: the ordered list of its deliveries. With state transfer,
+ * a process that rejoins ends up with the same log as the others.
+ */
+
+import type { ProcessId } from "../../base/process.ts";
+import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
+
+/** Serializes the sender and number of each delivered message. */
+export function saveDeliveries(journal: Journal): Uint8Array {
+  const { kind, sender, seq } = journal.columns();
+  const log: number[] = [];
+  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) log.push(sender[i]!, seq[i]!);
+  return new Uint8Array(Uint32Array.from(log).buffer);
+}
+
+/** Appends the deliveries in `state` that the journal is missing. Returns their number. */
+export function restoreDeliveries(journal: Journal, state: Uint8Array): number {
+  const { kind, sender, seq } = journal.columns();
+  const latest = new Map<number, number>();
+  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) latest.set(sender[i]!, seq[i]!);
+  const log = new Uint32Array(state.slice().buffer);
+  let added = 0;
+  for (let i = 0; i < log.length; i += 2) {
+    if (log[i + 1]! <= (latest.get(log[i]!) ?? 0)) continue;
+    journal.deliver(log[i]!, log[i + 1]!, NaN, NaN);
+    added++;
+  }
+  return added;
+}
+
+/** Counts the delivered messages that `process` sent. */
+export function countDelivered(journal: Journal, process: ProcessId): number {
+  const { kind, sender } = journal.columns();
+  return kind.reduce(
+    (count, each, i) => each === DELIVER && sender[i] === process ? count + 1 : count,
+    0,
+  );
+}
+
+export function countMulticast(journal: Journal): number {
+  return journal.columns().kind.reduce((sum, each) => each === MULTICAST ? sum + 1 : sum, 0);
+}

@@ -1,0 +1,280 @@
+/**
+ * Injects faults into a simulated group: processes pause, crash and restart, links are clogged and
+ * cut, and firewalls refuse connections.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
+import type {
+  NetworkObserver,
+  SimulatedNetwork,
+} from "../../simulation/simulator/simulated_network.ts";
+import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { Member } from "../protocol/views/view.ts";
+import type { CalmPeriodTracker } from "./order_bounds.ts";
+import type {
+  MembershipChanges,
+  OrderCounts,
+  OrderSimulationOptions,
+} from "./order_simulation_options.ts";
+import type { OrderTraffic } from "./order_traffic.ts";
+import type { Refusal, ScheduledEvent, SimulatedNode } from "./simulated_node.ts";
+
+/** A fault may recur within this time after its recovery. */
+const RELAPSE_WITHIN: Micros = 200_000;
+
+/**
+ * Detecting a crash takes three one-way trips: one for the reset, and two for the refused
+ * reconnect.
+ */
+const DETECTION_TRIPS = 3;
+
+/** How often a refusal is retried while its receiver is paused. */
+const PAUSED_RETRY: Micros = 50_000;
+
+/** The parts of the simulation that fault injection uses. */
+export interface FaultWorld {
+  readonly options: OrderSimulationOptions;
+  readonly changes: MembershipChanges;
+  readonly observer: NetworkObserver | null;
+  readonly network: SimulatedNetwork;
+  readonly counts: OrderCounts;
+  readonly calmTracker: CalmPeriodTracker;
+  /** All processes, by number. */
+  readonly nodes: readonly SimulatedNode[];
+  /** The current or most recent node in each slot. */
+  readonly slots: readonly (SimulatedNode | undefined)[];
+  readonly time: VirtualTime;
+  readonly traffic: OrderTraffic;
+  schedule(at: Micros, event: ScheduledEvent): void;
+  scheduleTurn(process: ProcessId, at: Micros): void;
+  updateEnded(node: SimulatedNode): void;
+}
+
+/** A fault after targeting, with the node that it hit. */
+interface AppliedFault {
+  readonly fault: Fault;
+  readonly node: SimulatedNode | undefined;
+}
+
+export class OrderFaultInjector {
+  readonly #world: FaultWorld;
+  readonly #random: Random;
+  /**
+   * A separate stream for membership changes, so that they don't affect the draws from `#random`.
+   */
+  readonly #changeRandom: Random;
+  readonly #applied = new Map<Fault, AppliedFault>();
+  /** The faults that currently refuse connections. */
+  readonly #firewalls = new Set<Fault>();
+  #restarts: number;
+  /** The next unused slot. */
+  #nextFreeSlot: number;
+
+  constructor(world: FaultWorld, random: Random, changeRandom: Random) {
+    this.#world = world;
+    this.#random = random;
+    this.#changeRandom = changeRandom;
+    this.#restarts = world.changes.restarts;
+    this.#nextFreeSlot = world.options.processes + world.changes.joins;
+  }
+
+  inject(planned: Fault): void {
+    const world = this.#world;
+    const fault = this.#aim(planned);
+    const node = "process" in fault ? world.slots[fault.process] : undefined;
+    this.#applied.set(planned, { fault, node });
+    world.observer?.faultStarted(this.#toProcessNumbers(fault));
+    if (fault.kind === "crash" && world.changes.patienceMs !== null) {
+      world.calmTracker.recordFault(world.time.now);
+    } else world.calmTracker.faultStarted(world.time.now);
+    switch (fault.kind) {
+      case "pause":
+        world.counts.paused++;
+        if (node !== undefined) node.pauses++;
+        return;
+      case "crash":
+        if (node !== undefined && !node.gone) this.#crash(node);
+        return;
+      case "clog":
+        for (const { from, to } of fault.links) world.network.clog(from, to, fault.end);
+        return;
+      case "partition":
+        if (fault.end === Infinity) world.counts.oneWay++;
+        else world.counts.partitions++;
+        for (const { from, to } of fault.links) world.network.cut(from, to);
+        return;
+    }
+  }
+
+  recover(planned: Fault): void {
+    const world = this.#world;
+    const { fault, node } = this.#applied.get(planned)!;
+    world.calmTracker.faultEnded(world.time.now);
+    if (world.options.aims?.includes("relapses")) this.#relapse(fault);
+    if (fault.kind === "partition") {
+      for (const { from, to } of fault.links) world.network.join(from, to);
+      this.notifyExits();
+    }
+    // Clogs expire, and crashes are permanent.
+    if (fault.kind !== "pause" || node === undefined) return;
+    if (--node.pauses > 0 || node.gone) return;
+    const { waiting } = node;
+    node.waiting = [];
+    for (const packet of waiting) {
+      node.waitingBytes -= packet.bytes.length;
+      world.traffic.deliver(packet);
+    }
+    world.scheduleTurn(node.number, world.time.now);
+  }
+
+  /** Starts resetting and refusing connections over the fault's links. */
+  addFirewall(fault: Fault): void {
+    const { nodes, calmTracker } = this.#world;
+    this.#firewalls.add(fault);
+    calmTracker.faultStarted(this.#world.time.now);
+    for (const node of nodes) this.#refuse(node, node.process.group.view?.members ?? []);
+  }
+
+  removeFirewall(fault: Fault): void {
+    this.#firewalls.delete(fault);
+    this.#world.calmTracker.faultEnded(this.#world.time.now);
+  }
+
+  /** Temporarily cuts a process off from all others, unless the fault period is over. */
+  isolate(process: ProcessId): void {
+    const { nodes, slots, options: { faults, faultPeriodMs }, schedule } = this.#world;
+    const now = this.#world.time.now;
+    const end = Math.min(
+      Math.round(faultPeriodMs * 1000),
+      now + 1 + Math.floor(this.#changeRandom.between(0, faults.partitionMaxMs * 1000)),
+    );
+    if (end <= now + 1) return;
+    const { slot } = nodes[process]!;
+    const links = [...slots.keys()].flatMap((other) =>
+      other === slot ? [] : [{ from: slot, to: other }, { from: other, to: slot }]
+    );
+    const fault: Fault = { kind: "partition", mode: "isolate", links, at: now, end };
+    schedule(now, { kind: "fault", fault });
+    schedule(end, { kind: "recover", fault });
+  }
+
+  /** Notifies all processes of every exit that they can detect. */
+  notifyExits(): void {
+    for (const node of this.#world.nodes) if (node.gone) this.notifyExit(node);
+  }
+
+  /** Notifies all processes that can detect it of this exit. */
+  notifyExit(dead: SimulatedNode): void {
+    for (const node of this.#world.nodes) this.#notifyIfReachable(node, dead);
+  }
+
+  /** Called when a process opens liveness connections to `members`, some of which may be gone. */
+  connected(process: ProcessId, members: readonly Member[]): void {
+    const { nodes } = this.#world;
+    for (const { id } of members) {
+      if (nodes[id]?.gone) this.#notifyIfReachable(nodes[process]!, nodes[id]);
+    }
+    if (this.#firewalls.size > 0) this.#refuse(nodes[process]!, members);
+  }
+
+  /**
+   * Returns whether two nodes share a host, where the kernel can prove that a process has exited.
+   */
+  shareHost(a: SimulatedNode, b: SimulatedNode): boolean {
+    const { hosts } = this.#world.changes;
+    return a.slot % hosts === b.slot % hosts;
+  }
+
+  /** Reports a refused connection to its process. The cause is an exit or a firewall. */
+  deliverRefusal({ kind, process, from }: Refusal): void {
+    const { nodes, slots, schedule, scheduleTurn } = this.#world;
+    const now = this.#world.time.now;
+    const node = nodes[process]!;
+    const other = nodes[from]!;
+    // A restarted process listens on the same port, so the connection isn't refused.
+    if (node.gone || slots[other.slot] !== other) return;
+    if (node.pauses > 0) return schedule(now + PAUSED_RETRY, { kind, process, from });
+    const { self: member } = other.process.group;
+    if (kind === "death" && this.shareHost(node, other)) {
+      node.process.confirmExit(member, now / 1000);
+    } else node.process.suspect(member, now / 1000);
+    scheduleTurn(process, now);
+  }
+
+  #crash(node: SimulatedNode): void {
+    const world = this.#world;
+    const { restartMaxMs, silentRate, moveRate, patienceMs: failureTimeoutMs } = world.changes;
+    world.counts.crashed++;
+    node.crashed = node.gone = true;
+    for (const packet of node.waiting) world.traffic.drop(packet);
+    world.updateEnded(node);
+    if (failureTimeoutMs === null) return;
+    node.isSilentCrash = silentRate > 0 && this.#changeRandom.chance(silentRate);
+    this.notifyExit(node);
+    if (this.#restarts === 0) return;
+    this.#restarts--;
+    const downtime = Math.floor(this.#changeRandom.between(0, restartMaxMs * 1000));
+    const isMoved = moveRate > 0 && this.#changeRandom.chance(moveRate);
+    if (isMoved) world.counts.moved++;
+    const slot = isMoved ? this.#nextFreeSlot++ : node.slot;
+    world.schedule(world.time.now + downtime, { kind: "start", process: slot });
+  }
+
+  #notifyIfReachable(node: SimulatedNode, dead: SimulatedNode): void {
+    const { changes, network } = this.#world;
+    if (changes.patienceMs === null || dead.isSilentCrash || node.gone) return;
+    if (network.isCut(dead.slot, node.slot) || network.isCut(node.slot, dead.slot)) return;
+    this.#scheduleRefusal("death", node, dead);
+  }
+
+  /** Refuses a node's connections to the `members` that are behind a firewall. */
+  #refuse(node: SimulatedNode, members: readonly Member[]): void {
+    const { nodes, changes, counts } = this.#world;
+    if (changes.patienceMs === null || node.gone) return;
+    const links = [...this.#firewalls].flatMap((fault) => "links" in fault ? fault.links : []);
+    for (const other of members.map(({ id }) => nodes[id]!)) {
+      if (!links.some(({ from, to }) => from === node.slot && to === other.slot)) continue;
+      if (!other.gone) counts.refused++;
+      this.#scheduleRefusal("refusal", node, other);
+    }
+  }
+
+  #scheduleRefusal(kind: "death" | "refusal", node: SimulatedNode, other: SimulatedNode): void {
+    const { options: { faults, links }, schedule } = this.#world;
+    const oneWayMs: Millis = faults.delayMeanMs + (links?.(other.slot, node.slot).delayMs ?? 0);
+    const at = this.#world.time.now + Math.round(DETECTION_TRIPS * oneWayMs * 1000) + 1;
+    schedule(at, { kind, process: node.number, from: other.number });
+  }
+
+  /** With `--aim awaited`, redirects a fault to the process that most others are waiting for. */
+  #aim(fault: Fault): Fault {
+    const { options: { aims }, nodes } = this.#world;
+    if (!aims?.includes("awaited") || !("process" in fault)) return fault;
+    const waiters = nodes.map(() => 0);
+    for (const { process } of nodes) for (const p of process.group.waitingFor) waiters[p]!++;
+    const most = Math.max(...waiters);
+    return most === 0 ? fault : { ...fault, process: nodes[waiters.indexOf(most)]!.slot };
+  }
+
+  /** May repeat a fault that has just ended, to interrupt the recovery. */
+  #relapse(fault: Fault): void {
+    const { options, schedule } = this.#world;
+    const now = this.#world.time.now;
+    const end = Math.round(options.faultPeriodMs * 1000);
+    const at = now + 1 + this.#random.below(RELAPSE_WITHIN);
+    if (at >= end || this.#random.chance(0.5)) return;
+    const again = { ...fault, at, end: at + 1 + this.#random.below(end - at) };
+    schedule(again.at, { kind: "fault", fault: again });
+    schedule(again.end, { kind: "recover", fault: again });
+  }
+
+  /** Translates the slots in a fault to process numbers. */
+  #toProcessNumbers(fault: Fault): Fault {
+    const numberAt = (slot: number) => this.#world.slots[slot]?.number ?? slot;
+    if ("process" in fault) return { ...fault, process: numberAt(fault.process) };
+    const links = fault.links.map(({ from, to }) => ({ from: numberAt(from), to: numberAt(to) }));
+    return { ...fault, links };
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * The order simulator's events, its bookkeeping for each process, and checks for defects that a
+ * history doesn't show.
+ */
+
+import type { ProcessId } from "../../base/process.ts";
+import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
+import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import { countDelivered, countMulticast } from "./application_state.ts";
+import type { UnfinishedProcess } from "./order_simulation_options.ts";
+import type { SimulatedProcess } from "./simulated_process.ts";
+
+/** The code of each kind of event in the trace hash. */
+const EVENT_CODES = {
+  arrive: 1,
+  served: 2,
+  turn: 3,
+  fault: 4,
+  recover: 5,
+  heal: 6,
+  start: 7,
+  leave: 8,
+  death: 9,
+  review: 10,
+  reject: 11,
+  unreject: 12,
+  refusal: 13,
+  strand: 14,
+} as const;
+
+/** Adds the event that is running to the trace hash. */
+export function traceEvent(time: VirtualTime, kind: keyof typeof EVENT_CODES, process = -1): void {
+  time.note(EVENT_CODES[kind] * 4096 + process + 1);
+}
+
+/** A scheduled fault, membership change or phase of the run. */
+export type ScheduledEvent =
+  | { readonly kind: "fault" | "recover" | "reject" | "unreject"; readonly fault: Fault }
+  /** `process` is a process number for "leave", and a slot otherwise. */
+  | { readonly kind: "start" | "leave" | "strand"; readonly process: number }
+  | Refusal
+  | { readonly kind: "heal" | "review" };
+
+/**
+ * A refused connection from `process` to `from`, because `from` has exited or a firewall
+ * intervenes.
+ */
+export interface Refusal {
+  readonly kind: "death" | "refusal";
+  readonly process: ProcessId;
+  readonly from: ProcessId;
+}
+
+/** One copy of a datagram, between two slots. */
+export interface Packet {
+  readonly from: number;
+  readonly to: number;
+  readonly sequence: number;
+  readonly isDuplicate: boolean;
+  readonly bytes: Uint8Array;
+}
+
+/** A process, with the simulator's bookkeeping about it. */
+export interface SimulatedNode {
+  readonly number: ProcessId;
+  /** Identifies the address. A restarted process gets the same slot, unless it moves. */
+  readonly slot: number;
+  readonly process: SimulatedProcess;
+  readonly isSlow: boolean;
+  crashed: boolean;
+  /** The whole machine crashed, so no connection is reset or refused. */
+  isSilentCrash: boolean;
+  /** Cut off by a permanent fault: it needn't finish, and doesn't count towards a quorum. */
+  isStranded: boolean;
+  /** Crashed, stranded, complete, or no longer in the group. */
+  ended: boolean;
+  /** The process has exited and no longer answers. */
+  gone: boolean;
+  /** The number of overlapping pauses in effect. */
+  pauses: number;
+  /** The packets that arrived during a pause. */
+  waiting: Packet[];
+  waitingBytes: number;
+  busyUntil: Micros;
+  /** Whether a turn is scheduled for the current instant. */
+  isDue: boolean;
+  /** When the timer fires; Infinity if it isn't set. */
+  wakesAt: Micros;
+}
+
+/** Returns whether a process can take part once the network has healed. */
+export function isReachable({ gone, isStranded }: SimulatedNode): boolean {
+  return !gone && !isStranded;
+}
+
+/**
+ * Lists the defects at a node that no network fault can explain: malformed datagrams, corrupted
+ * payloads and dropped messages.
+ */
+export function findDefects({ process, crashed, number: p }: SimulatedNode): string[] {
+  const { malformed, corrupted, dropped, group } = process;
+  return [
+    ...(malformed > 0 ? [`process ${p} got ${malformed} malformed datagrams`] : []),
+    ...(corrupted === null
+      ? []
+      : [`process ${p} delivered ${corrupted} with a payload that was never multicast`]),
+    ...(dropped === null ? [] : [`process ${p} got ${dropped} and didn't deliver it`]),
+    ...(group.inconsistencies > 0 && !crashed
+      ? [`process ${p} delivered a stop marker that doesn't fit the messages before it`]
+      : []),
+  ];
+}
+
+/** Lists the processes that left before a remaining member had delivered all their messages. */
+export function findEarlyLeaves(nodes: readonly SimulatedNode[]): string[] {
+  const staying = nodes.filter((node) => isReachable(node) && node.process.group.complete);
+  return nodes.flatMap(({ number: p, crashed, process: { group, journal } }) => {
+    if (!group.left || crashed) return [];
+    const count = countMulticast(journal);
+    const other = staying.find(({ process }) => countDelivered(process.journal, p) < count);
+    return other === undefined
+      ? []
+      : [`process ${p} left before process ${other.number} had all its messages`];
+  });
+}
+
+/**
+ * Removes the processes that wait, directly or indirectly, for a crashed one. If a crashed sender's
+ * message is missing somewhere and can't be retransmitted, the whole group blocks.
+ */
+export function excludeBlockedByCrash(
+  crashed: ReadonlySet<ProcessId>,
+  unfinished: readonly UnfinishedProcess[],
+): UnfinishedProcess[] {
+  const excused = new Set(crashed);
+  for (let before = -1; before < excused.size;) {
+    before = excused.size;
+    for (const { process, waitingFor } of unfinished) {
+      if (waitingFor.some((p) => excused.has(p))) excused.add(process);
+    }
+  }
+  return unfinished.filter(({ process }) => !excused.has(process));
+}
+
+/** Returns whether a process is trying to join, but all its contacts are unreachable. */
+export function hasNoContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
+  const { isOutside, waitingFor } = nodes[p]!.process.group;
+  return isOutside && waitingFor.every((other) => !isReachable(nodes[other]!));
+}

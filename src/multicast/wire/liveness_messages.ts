@@ -1,0 +1,53 @@
+/** The messages on liveness connections, whose closing shows that a process may have crashed. */
+
+import { MAX_SEQ } from "../protocol/frame.ts";
+import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
+import { integer, messages, optional, type Shape } from "../../codec/validation.ts";
+
+/**
+ * Asks a process to reply once it is this member of this group, and to keep the connection open.
+ */
+export interface Watch {
+  readonly type: "watch";
+  /** The group number, which only the group knows: 1 to 2^48 - 1. */
+  readonly group: number;
+  readonly id: number;
+  /** The identity that the member sent in `here` on an earlier connection. */
+  readonly identity?: ProcessIdentity | undefined;
+}
+
+/** Confirms that the process is the requested member. */
+export interface Here {
+  readonly type: "here";
+  /** Lets a member on the same machine prove that this process has exited. */
+  readonly identity?: ProcessIdentity | undefined;
+}
+
+/** The process with the requested identity ran on the sender's machine, and has exited. */
+export interface Exited {
+  readonly type: "exited";
+}
+
+/** The fields of a {@linkcode Watch}. */
+export const watchFields: Shape<Omit<Watch, "type">> = {
+  group: integer(1, 2 ** 48 - 1),
+  id: integer(0, MAX_SEQ),
+  identity: optional(processIdentity),
+};
+
+/**
+ * Validates a decoded request.
+ *
+ * @throws {TypeError} naming the invalid field.
+ */
+export const decodeWatch: (value: unknown) => Watch = messages<Watch>({ watch: watchFields });
+
+/**
+ * Validates a decoded reply.
+ *
+ * @throws {TypeError} naming the invalid field.
+ */
+export const decodeHere: (value: unknown) => Here | Exited = messages<Here | Exited>({
+  exited: {},
+  here: { identity: optional(processIdentity) },
+});

@@ -1,0 +1,235 @@
+/**
+ * A DNS cache for datagram senders, which can't block: lookups run in the background, and datagrams
+ * sent before the first one succeeds are lost.
+ *
+ * A name may have several addresses, and they change when its process moves. The address book
+ * learns from the socket which of them answer:
+ *
+ * - While one address answers, datagrams go only there, even if the name no longer resolves to it.
+ * - While the peer is silent, datagrams go to all addresses of the name and to the one that
+ *   answered last, and the name is resolved again every few seconds.
+ * - An address that the name no longer resolves to is dropped once it is known to belong to another
+ *   process, because then the answers aren't the peer's. Schedulers reuse addresses.
+ *
+ * Sending drives all of this, without timers, so an idle peer costs nothing.
+ */
+
+import { type Address, formatAddress } from "../base/address.ts";
+import type { DatagramSocket } from "./datagram_socket.ts";
+import { isOwnHost } from "./own_addresses.ts";
+import { isIP, resolveAll } from "./resolve.ts";
+
+/** A peer counts as silent if nothing arrives from it within this time of a send. */
+export const SILENCE_MS = 1000;
+
+/** The interval between lookups of a name that is unresolved, or whose peer is silent. */
+export const LOOK_UP_AGAIN_MS = 2000;
+
+/**
+ * The interval between lookups of a name whose address answers. The address may have been
+ * reassigned.
+ */
+export const REFRESH_MS = 30_000;
+
+/**
+ * A datagram goes to at most this many addresses. If a name has more, they are tried in rotation.
+ */
+export const MAX_FAN_OUT = 4;
+
+/** At most this many destinations are cached. */
+const MAX_ENTRIES = 2000;
+
+/** The resolved addresses of a `HOST:PORT`. */
+export interface Destination {
+  /** A dense index, from 0. */
+  readonly index: number;
+  /**
+   * Send to all of these. The list changes over time, and is empty while the host is unresolved.
+   */
+  readonly addresses: readonly Deno.NetAddr[];
+}
+
+/** The resolver and the clock, which tests replace. */
+export interface AddressBookSystem {
+  readonly resolve: typeof resolveAll;
+  readonly now: () => number;
+}
+
+interface Entry extends Destination {
+  addresses: readonly Deno.NetAddr[];
+  /** Null for an IP literal. */
+  readonly peer: NamedPeer | null;
+}
+
+/** The state of a destination whose host is a name. */
+interface NamedPeer extends Address {
+  /** The result of the last successful lookup. */
+  listed: readonly string[];
+  /** The address that answered last, listed or not. */
+  chosen: string | null;
+  isSilent: boolean;
+  /** Whether anything has arrived from `chosen` since the last check. */
+  isHeard: boolean;
+  checkAt: number;
+  /** When the last lookup finished; Infinity during a lookup. */
+  resolvedAt: number;
+  /** The number of checks that found the peer silent. It drives the rotation of addresses. */
+  round: number;
+}
+
+/** Resolves destinations for one socket. */
+export class AddressBook {
+  readonly #family: 4 | 6;
+  readonly #ownPort: number;
+  readonly #system: AddressBookSystem;
+  readonly #entries = new Map<string, Entry>();
+  /** The named entries, indexed by each IP address that they list or have chosen. */
+  readonly #byHostname = new Map<string, Set<Entry>>();
+
+  /** Overwrites the socket's `onHeard`, so a socket can have only one address book. */
+  constructor(
+    socket: Pick<DatagramSocket, "address" | "onHeard">,
+    system: AddressBookSystem = { resolve: resolveAll, now: () => performance.now() },
+  ) {
+    this.#family = socket.address.host.includes(":") ? 6 : 4;
+    this.#ownPort = socket.address.port;
+    this.#system = system;
+    socket.onHeard = (from) => this.#hear(from);
+  }
+
+  /** Returns the current destination. Call it for each datagram. */
+  find(address: Address): Destination {
+    const key = formatAddress(address);
+    const entry = this.#entries.get(key) ?? this.#add(key, address);
+    const { peer } = entry;
+    if (peer !== null && this.#system.now() >= peer.checkAt) this.#check(entry, peer);
+    return entry;
+  }
+
+  #add(key: string, { host, port }: Address): Entry {
+    const family = isIP(host);
+    const peer: NamedPeer | null = family !== 0 ? null : {
+      host,
+      port,
+      listed: [],
+      chosen: null,
+      isSilent: true,
+      isHeard: false,
+      checkAt: -Infinity,
+      resolvedAt: -Infinity,
+      round: 0,
+    };
+    const addresses = family === this.#family ? [udpAddress(host, port)] : [];
+    const entry = { index: this.#nextIndex(), addresses, peer };
+    this.#entries.set(key, entry);
+    return entry;
+  }
+
+  /** When the cache is full, evicts the oldest entry and reuses its index. */
+  #nextIndex(): number {
+    const oldest = this.#entries.entries().next().value;
+    if (oldest === undefined || this.#entries.size < MAX_ENTRIES) return this.#entries.size;
+    const [key, entry] = oldest;
+    this.#entries.delete(key);
+    if (entry.peer !== null) this.#update(entry, entry.peer, [], null);
+    return entry.index;
+  }
+
+  #hear({ hostname, port }: Deno.NetAddr): void {
+    if (this.#byHostname.size === 0) return;
+    const entries = this.#byHostname.get(hostname);
+    if (entries === undefined) return;
+    // Collect first, because `#choose` modifies the set.
+    let answered: Entry[] | undefined;
+    for (const entry of entries) {
+      const peer = entry.peer!;
+      if (peer.port !== port) continue;
+      if (peer.isSilent) (answered ??= []).push(entry);
+      else if (peer.chosen === hostname) peer.isHeard = true;
+    }
+    answered?.forEach((entry) => this.#choose(entry, entry.peer!, hostname));
+  }
+
+  #choose(entry: Entry, peer: NamedPeer, hostname: string): void {
+    peer.isSilent = false;
+    peer.isHeard = true;
+    this.#update(entry, peer, peer.listed, hostname);
+  }
+
+  #check(entry: Entry, peer: NamedPeer): void {
+    const now = this.#system.now();
+    peer.checkAt = now + SILENCE_MS;
+    if (peer.isSilent) peer.round++;
+    peer.isSilent = !peer.isHeard;
+    peer.isHeard = false;
+    const isReassigned = this.#isReassigned(peer);
+    if (isReassigned) peer.isSilent = true;
+    if (peer.isSilent) this.#update(entry, peer, peer.listed, isReassigned ? null : peer.chosen);
+    const intervalMs = peer.isSilent || this.#isShared(peer) ? LOOK_UP_AGAIN_MS : REFRESH_MS;
+    if (now - peer.resolvedAt >= intervalMs) void this.#lookUp(entry, peer);
+  }
+
+  /**
+   * Whether another name with the same port lists the chosen address, so that one of the two may be
+   * stale.
+   */
+  #isShared(peer: NamedPeer): boolean {
+    for (const { peer: other } of this.#byHostname.get(peer.chosen ?? "") ?? []) {
+      if (other !== peer && other!.port === peer.port && other!.listed.includes(peer.chosen!)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether the chosen address now belongs to another peer, or to this socket. */
+  #isReassigned(peer: NamedPeer): boolean {
+    const { chosen, listed, port } = peer;
+    if (chosen === null || listed.includes(chosen)) return false;
+    return this.#isShared(peer) || this.#entries.has(formatAddress({ host: chosen, port })) ||
+      port === this.#ownPort && isOwnHost(chosen);
+  }
+
+  async #lookUp(entry: Entry, peer: NamedPeer): Promise<void> {
+    peer.resolvedAt = Infinity;
+    const listed = await this.#system.resolve(peer.host, { family: this.#family })
+      .catch(() => peer.listed);
+    peer.resolvedAt = this.#system.now();
+    const isEvicted = this.#entries.get(formatAddress(peer)) !== entry;
+    if (!isEvicted) this.#update(entry, peer, listed, peer.chosen);
+  }
+
+  /** Updates a peer's addresses, the reverse index and the destination. */
+  #update(entry: Entry, peer: NamedPeer, listed: readonly string[], chosen: string | null): void {
+    for (const hostname of candidateAddresses(peer)) {
+      const entries = this.#byHostname.get(hostname)!;
+      entries.delete(entry);
+      if (entries.size === 0) this.#byHostname.delete(hostname);
+    }
+    peer.listed = listed;
+    peer.chosen = chosen;
+    const candidates = candidateAddresses(peer);
+    for (const hostname of candidates) {
+      this.#byHostname.set(hostname, (this.#byHostname.get(hostname) ?? new Set()).add(entry));
+    }
+    const hostnames = peer.isSilent || chosen === null
+      ? selectForRound(candidates, peer.round)
+      : [chosen];
+    entry.addresses = hostnames.map((hostname) => udpAddress(hostname, peer.port));
+  }
+}
+
+function candidateAddresses({ listed, chosen }: NamedPeer): readonly string[] {
+  return chosen === null || listed.includes(chosen) ? listed : [...listed, chosen];
+}
+
+/** Returns this round's addresses. They are sorted first, because name servers shuffle them. */
+function selectForRound(hostnames: readonly string[], round: number): readonly string[] {
+  if (hostnames.length <= MAX_FAN_OUT) return hostnames;
+  const start = round % Math.ceil(hostnames.length / MAX_FAN_OUT) * MAX_FAN_OUT;
+  return hostnames.toSorted().slice(start, start + MAX_FAN_OUT);
+}
+
+function udpAddress(hostname: string, port: number): Deno.NetAddr {
+  return { transport: "udp", hostname, port };
+}

@@ -1,0 +1,156 @@
+/**
+ * Admission to a group: an open group admits anyone, and a closed group only holders of its secret.
+ * Each process has one authenticator for all its sockets. It counts rejected traffic, and warns the
+ * user once per host.
+ */
+
+import type { Refusal, Refusals } from "../codec/refusals.ts";
+import type { DatagramSeal } from "../codec/encryption/datagram_seal.ts";
+
+export type { Refusal, Refusals };
+
+/**
+ * The refusals that suggest a misconfigured peer. `local` is the warning for this side, `remote` is
+ * sent to the peer, and `mirrored` is the same refusal from the peer's point of view. Other
+ * refusals are accidents or attacks, and are only counted. The `remote` texts are wire format.
+ */
+const REPORTED = {
+  open: {
+    local: "has no secret, so it can't take part in this closed group",
+    remote: "this group is closed: give its secret with --secret-file",
+    mirrored: "sealed",
+  },
+  foreign: {
+    local: "has another secret, so it can't take part",
+    remote: "its secret is another one",
+    mirrored: "foreign",
+  },
+  sealed: {
+    local: "has a secret, and this process has none: give it with --secret-file",
+    remote: "it has no secret",
+    mirrored: "open",
+  },
+} as const satisfies Partial<Record<Refusal, unknown>>;
+
+/** The part of `Deno.TcpConn` that both plain and encrypted connections provide. */
+export type ByteStream =
+  & Disposable
+  & Pick<
+    Deno.TcpConn,
+    "localAddr" | "remoteAddr" | "read" | "write" | "close" | "setKeepAlive" | "setNoDelay"
+  >;
+
+/** A server rejected this process. */
+export class RejectedError extends Error {}
+
+/** The server closed the connection without a reason, as a proxy does while its server is down. */
+export class ClosedInHandshake extends RejectedError {}
+
+/** A refusal that is reported to both sides. */
+export type ReportedRefusal = keyof typeof REPORTED;
+
+/** Returns the reason to send to the peer, or null if this refusal is only counted. */
+export function remoteReason(reason: Refusal): string | null {
+  return isReported(reason) ? REPORTED[reason].remote : null;
+}
+
+function isReported(reason: string): reason is ReportedRefusal {
+  return Object.hasOwn(REPORTED, reason);
+}
+
+/** The most hosts to warn about. A warning is repeated only after `QUIET_MS` without a refusal. */
+const MAX_TRACKED_HOSTS = 100;
+const QUIET_MS = 60_000;
+
+/** How often each key has occurred, and when it last did. */
+type Counts = Map<string, { count: number; at: number }>;
+
+/** Encryption and authentication with a group's secret. */
+export interface Seal {
+  /** Creates the encryption state for one UDP socket. */
+  datagrams(send: (datagram: Uint8Array, to: Deno.NetAddr) => void): DatagramSeal<Deno.NetAddr>;
+  /**
+   * Runs the client's handshake and returns the encrypted stream. `onTampered` is called if a third
+   * party injects data, which breaks the stream.
+   *
+   * @throws {Error} if the handshake fails.
+   */
+  connect(stream: ByteStream, onTampered: () => void): Promise<ByteStream>;
+  /**
+   * Runs the server's handshake. Returns the encrypted stream, the reason for rejecting the client,
+   * or null if the client disconnects during the handshake.
+   *
+   * @throws {Error} if the connection breaks.
+   */
+  accept(stream: ByteStream, onTampered: () => void): Promise<ByteStream | Refusal | null>;
+}
+
+const NOTICE_PREFIX = "mpcomm refuses ";
+
+/** Encodes the datagram that notifies a sender of a refusal. */
+export function encodeRefusalNotice(reason: ReportedRefusal): Uint8Array {
+  return new TextEncoder().encode(NOTICE_PREFIX + reason);
+}
+
+/** Decodes a refusal notice, or returns null for any other datagram. */
+export function decodeRefusalNotice(datagram: Uint8Array): ReportedRefusal | null {
+  if (datagram.length > 50 || datagram[0] !== NOTICE_PREFIX.charCodeAt(0)) return null;
+  const text = new TextDecoder().decode(datagram);
+  const reason = text.slice(NOTICE_PREFIX.length);
+  return text.startsWith(NOTICE_PREFIX) && isReported(reason) ? reason : null;
+}
+
+export class Authenticator {
+  /** Null in an open group. */
+  readonly seal: Seal | null;
+  readonly #onWarning: (line: string) => void;
+  readonly #refused = new Map<Refusal, number>();
+  /** Our refusals, by host and reason. */
+  readonly #seen: Counts = new Map();
+  /** Refusals that peers report. They are kept apart because they are unauthenticated. */
+  readonly #heard: Counts = new Map();
+
+  /** @param onWarning Called with a one-line warning when a peer seems to be misconfigured. */
+  constructor(seal: Seal | null = null, onWarning: (line: string) => void = () => {}) {
+    this.seal = seal;
+    this.#onWarning = onWarning;
+  }
+
+  /** The number of rejected datagrams and connections, by reason. */
+  get refused(): Refusals {
+    return Object.fromEntries(this.#refused);
+  }
+
+  /**
+   * Counts rejected traffic from a host, and returns whether to notify the host. Notices back off
+   * exponentially, because the source address may be spoofed.
+   */
+  refuse(host: string, reason: Refusal): reason is ReportedRefusal {
+    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+    if (!isReported(reason)) return false;
+    const count = countOccurrence(this.#seen, `${host} ${reason}`);
+    if (count === 1 && !this.#heard.has(`${host} ${reason}`)) this.#warn(host, reason);
+    return Number.isInteger(Math.log2(count));
+  }
+
+  /** Handles a host's notice that it rejects our traffic. */
+  refusedBy(host: string, reason: ReportedRefusal): void {
+    const seen = REPORTED[reason].mirrored;
+    const count = countOccurrence(this.#heard, `${host} ${seen}`);
+    if (count === 1 && !this.#seen.has(`${host} ${seen}`)) this.#warn(host, seen);
+  }
+
+  #warn(host: string, reason: ReportedRefusal): void {
+    this.#onWarning(`${host} ${REPORTED[reason].local}`);
+  }
+}
+
+/** Counts an occurrence and returns the new count, or 0 if the table is full. */
+function countOccurrence(counts: Counts, key: string): number {
+  const now = performance.now();
+  const { count, at } = counts.get(key) ?? { count: 0, at: now };
+  if (count === 0 && counts.size >= MAX_TRACKED_HOSTS) return 0;
+  const next = now < at + QUIET_MS ? count + 1 : 1;
+  counts.set(key, { count: next, at: now });
+  return next;
+}

@@ -1,0 +1,85 @@
+/** UDP datagram size limits. An oversized datagram is rejected or silently lost. */
+
+import { isLoopback } from "../base/address.ts";
+
+/**
+ * Fits every IPv6 path: 1280 bytes (RFC 8200, section 5) minus the IPv6 and UDP headers. Tunnels
+ * often carry no more, and firewalls often drop the ICMP message that would report it.
+ */
+export const PATH_DATAGRAM_BYTES = 1232;
+
+/**
+ * Sizes to try, largest first. macOS rejects more than 9216 bytes (`net.inet.udp.maxdgram`). Beyond
+ * 16,000 bytes, larger datagrams save hardly any system calls.
+ */
+const LOOPBACK_DATAGRAM_BYTES = [16_000, 9216] as const;
+
+/** Encryption costs nearly the same for any datagram size, so closed groups try this size first. */
+const SEALED_DATAGRAM_BYTES = 60_000;
+
+/** The IPv6 and UDP headers. */
+const HEADER_BYTES = 48;
+
+/** The MTU of Ethernet, and that with jumbo frames, which many clouds use. */
+const COMMON_MTUS = [1500, 9000] as const;
+
+const probed = new Map<boolean, Promise<number>>();
+
+/** Returns the largest datagram size worth using over loopback. The first call probes it. */
+export function loopbackDatagramBytes(isSealed: boolean): Promise<number> {
+  const sizes = isSealed
+    ? [SEALED_DATAGRAM_BYTES, ...LOOPBACK_DATAGRAM_BYTES]
+    : LOOPBACK_DATAGRAM_BYTES;
+  return probed.getOrInsertComputed(isSealed, () => probeLoopback(sizes));
+}
+
+/**
+ * Returns the larger datagram sizes worth probing from this host address, in ascending order. They
+ * all fit the interface's MTU, because losing one IP fragment loses the whole datagram. Only Linux
+ * reports the MTU; elsewhere Ethernet's is assumed.
+ */
+export function largerDatagramBytes(host: string): readonly number[] {
+  const mtu = findMtu(host);
+  return [...new Set([...COMMON_MTUS.filter((common) => common < mtu), mtu])]
+    .map((bytes) => bytes - HEADER_BYTES)
+    .filter((bytes) => bytes > PATH_DATAGRAM_BYTES);
+}
+
+/** If the address belongs to a NAT rather than to this machine, any interface may be used. */
+function findMtu(host: string): number {
+  try {
+    const interfaces = Deno.networkInterfaces().filter(({ address }) => !isLoopback(address));
+    const own = interfaces.filter(({ address }) => address === host);
+    const mtus = (own.length > 0 ? own : interfaces)
+      .map(({ name }) => Number(Deno.readTextFileSync(`/sys/class/net/${name}/mtu`)));
+    return mtus.length > 0 ? Math.min(...mtus) : COMMON_MTUS[0];
+  } catch {
+    return COMMON_MTUS[0];
+  }
+}
+
+async function probeLoopback(sizes: readonly number[]): Promise<number> {
+  let socket: Deno.DatagramConn;
+  try {
+    socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+  } catch {
+    return PATH_DATAGRAM_BYTES; // This machine has no IPv4.
+  }
+  try {
+    for (const size of sizes) {
+      if (await canSend(socket, size)) return size;
+    }
+    return PATH_DATAGRAM_BYTES;
+  } finally {
+    socket.close();
+  }
+}
+
+/** Whether the system accepts a datagram of this size, sent from the socket to itself. */
+async function canSend(socket: Deno.DatagramConn, size: number): Promise<boolean> {
+  try {
+    return await socket.send(new Uint8Array(size), socket.addr) === size;
+  } catch {
+    return false;
+  }
+}

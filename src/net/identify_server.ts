@@ -1,0 +1,99 @@
+/**
+ * Identifies the server at a TCP port, so that a client that got an unexpected answer can report
+ * what it found.
+ *
+ * The probe is a message of an unknown type. Each mpcomm server rejects it with a list of the types
+ * that it knows, and other servers reject it in their own way.
+ */
+
+import { type Address, formatAddress } from "../base/address.ts";
+import { encodeFrame, FrameReader } from "../codec/framing.ts";
+import { decodeValue } from "../codec/msgpack.ts";
+import { type Authenticator, remoteReason } from "./authenticator.ts";
+import { openTcp } from "./tcp_client.ts";
+
+/** The timeout for connecting, and again for the answer. */
+const PROBE_TIMEOUT_MS = 1000;
+
+/**
+ * Substrings of the errors with which mpcomm's servers reject an unknown message type. These are wire
+ * format, because released clients and servers rely on them. All but the last come from `messages` in
+ * validation.ts, which lists a decoder's types in the order of their declaration.
+ */
+const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
+  "register, renew": "a group manager",
+  "register, reconnect": "a coordinator",
+  "lock, alive": "a node of a token ring",
+  "start, alive": "a process of a group",
+  "one of watch": "a process of a group",
+  "open, alive": "a participant",
+  "gossip": "a gossip node",
+};
+
+/**
+ * Returns an error that names the server found instead of `what`, such as "manager". Returns the
+ * original error if the server can't be identified, or is the expected one after all.
+ */
+export async function explainWrongServer(
+  what: string,
+  address: Address,
+  error: Error,
+  authenticator?: Authenticator,
+): Promise<Error> {
+  const found = await identifyServer(address, authenticator);
+  if (found === null || found.includes(what)) return error;
+  return new Error(`No ${what} at ${formatAddress(address)}, but ${found}`, { cause: error });
+}
+
+/**
+ * Describes the server at an address, such as "an HTTP server". Returns null if none is listening
+ * or it can't be identified.
+ */
+export async function identifyServer(
+  address: Address,
+  authenticator?: Authenticator,
+): Promise<string | null> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  try {
+    using connection = await openTcp("server", address, {
+      timeoutMs: PROBE_TIMEOUT_MS,
+      authenticator,
+    });
+    timer = setTimeout(() => connection.close(), PROBE_TIMEOUT_MS);
+    await connection.write(encodeFrame({ type: "who" }));
+    const answer = new Uint8Array(1024);
+    const count = await connection.read(answer);
+    return count === null ? null : describeAnswer(answer.subarray(0, count));
+  } catch {
+    return null;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Identifies a server from its answer to the probe. */
+export function describeAnswer(bytes: Uint8Array): string | null {
+  const text = new TextDecoder("latin1").decode(bytes);
+  if (text.startsWith("SSH-")) return "an SSH server";
+  if (/^(?:HTTP\/|\s*<(?:!doctype|html))/i.test(text)) return "an HTTP server";
+  if (text.startsWith("\x15\x03")) return "a server that speaks TLS, such as HTTPS";
+  const line = /^[\x20-\x7e]{3,}/.exec(text)?.[0];
+  if (line !== undefined) return `a server that says ${JSON.stringify(line.slice(0, 60))}`;
+  return describeMpcommServer(bytes);
+}
+
+function describeMpcommServer(bytes: Uint8Array): string | null {
+  try {
+    const reader = new FrameReader();
+    reader.push(bytes);
+    const body = reader.read();
+    const reason = body && (decodeValue(body) as { readonly reason?: unknown }).reason;
+    if (typeof reason !== "string" || reason === remoteReason("open")) return null;
+    const known = Object.entries(SERVER_SIGNATURES).find(([signature]) =>
+      reason.includes(signature)
+    );
+    return known?.[1] ?? "another program of mpcomm";
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * The addresses of this machine's network interfaces.
+ *
+ * ```ts
+ * import { isOwnHost } from "./own_addresses.ts";
+ *
+ * console.assert(isOwnHost("127.0.0.1") && !isOwnHost("192.0.2.1"));
+ * ```
+ *
+ * @module
+ */
+
+import { isLoopback } from "../base/address.ts";
+
+export type Interface = Pick<Deno.NetworkInterfaceInfo, "name" | "family" | "address">;
+
+/** Interfaces to local containers and virtual machines, which other machines can't reach. */
+const VIRTUAL_INTERFACE =
+  /^(?:docker|br-|veth|virbr|cni|flannel|cali|lxc|lxd|podman|vmnet|vboxnet|bridge\d{3}|vEthernet)/;
+
+const LINK_LOCAL = /^(?:169\.254\.|fe[89ab][\da-f]:)/i;
+
+/**
+ * Returns the addresses at which other machines may reach this one, one per interface, in the
+ * system's order. Unless `family` is given, they are IPv4, or IPv6 as a fallback. Behind NAT and in
+ * most clouds, distant machines need a different address, which no interface has.
+ */
+export function externalHosts(
+  family: 0 | 4 | 6 = 0,
+  interfaces: readonly Interface[] = ownInterfaces(),
+): readonly string[] {
+  if (family === 0) {
+    const hosts = externalHosts(4, interfaces);
+    return hosts.length > 0 ? hosts : externalHosts(6, interfaces);
+  }
+  const usable = interfaces.filter((info) =>
+    info.family === `IPv${family}` && !isLoopback(info.address) && !LINK_LOCAL.test(info.address)
+  );
+  const external = usable.filter(({ name }) => !VIRTUAL_INTERFACE.test(name));
+  const firsts = new Map<string, string>();
+  for (const { name, address } of external.length > 0 ? external : usable) {
+    if (!firsts.has(name)) firsts.set(name, address);
+  }
+  return [...firsts.values()];
+}
+
+/** Whether the host is an address of this machine. */
+export function isOwnHost(
+  host: string,
+  interfaces: readonly Interface[] = ownInterfaces(),
+): boolean {
+  return isLoopback(host) || interfaces.some(({ address }) => address === host);
+}
+
+/** Returns an empty list where interfaces can't be read: on some phones, and without permission. */
+function ownInterfaces(): readonly Interface[] {
+  try {
+    return Deno.networkInterfaces();
+  } catch {
+    return [];
+  }
+}

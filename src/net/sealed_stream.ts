@@ -1,0 +1,271 @@
+/**
+ * Encrypted TCP streams, following the Noise Protocol Framework: a handshake, then records with a
+ * two-byte length prefix.
+ */
+
+import { TAG_BYTES } from "../codec/encryption/aead.ts";
+import { DatagramSeal, SESSION_BYTES } from "../codec/encryption/datagram_seal.ts";
+import {
+  type ConnectionKeys,
+  HANDSHAKE_BYTES,
+  Initiator,
+  respond,
+} from "../codec/encryption/noise.ts";
+import {
+  MAX_RECORD_TEXT_BYTES,
+  RECORD_HEADER_BYTES,
+  recordLength,
+  RecordSeal,
+} from "../codec/encryption/record_seal.ts";
+import { connectionKey } from "../codec/encryption/secret.ts";
+import { FrameReader } from "../codec/framing.ts";
+import { SEALED_PROLOGUE } from "../codec/encryption/envelope.ts";
+import { decodeValue } from "../codec/msgpack.ts";
+import { text } from "../codec/validation.ts";
+import {
+  ClosedInHandshake,
+  type Refusal,
+  RejectedError,
+  remoteReason,
+  type Seal,
+} from "./authenticator.ts";
+import type { ByteStream } from "./tcp_connection.ts";
+
+/** Each side sends this first, and mixes it into the handshake. */
+const PROLOGUE = new TextEncoder().encode(SEALED_PROLOGUE);
+
+const GREETING_BYTES = PROLOGUE.length + HANDSHAKE_BYTES;
+
+const EMPTY: Uint8Array = new Uint8Array(0);
+
+/** Creates the encryption for a group's 32-byte secret. */
+export function sealWith(secret: Uint8Array): Seal {
+  const key = connectionKey(secret);
+  return {
+    datagrams: (send) =>
+      new DatagramSeal({
+        secret,
+        send,
+        session: crypto.getRandomValues(new Uint8Array(SESSION_BYTES)),
+        keyOf: ({ hostname, port }) => `${hostname} ${port}`,
+      }),
+    connect: (stream, onTampered) => connect(stream, key, onTampered),
+    accept: (stream, onTampered) => accept(stream, key, onTampered),
+  };
+}
+
+async function connect(
+  stream: ByteStream,
+  key: Uint8Array,
+  onTampered: () => void,
+): Promise<ByteStream> {
+  const initiator = new Initiator(key, { prologue: PROLOGUE });
+  await writeAll(stream, concat(PROLOGUE, initiator.message));
+  const answer = await readGreeting(stream);
+  if (answer === null) throw new ClosedInHandshake("it may have no secret, or be about to end");
+  if (!startsWithPrologue(answer)) throw new RejectedError(parseRefusal(answer));
+  if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
+  const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));
+  if (keys === null) throw new RejectedError(remoteReason("foreign")!);
+  const sealed = new SealedStream(stream, keys, {
+    initialBytes: answer.subarray(GREETING_BYTES),
+    onTampered,
+  });
+  // The server waits for a first record, because an attacker could have replayed our handshake
+  // message.
+  await sealed.write(EMPTY);
+  return sealed;
+}
+
+async function accept(
+  stream: ByteStream,
+  key: Uint8Array,
+  onTampered: () => void,
+): Promise<ByteStream | Refusal | null> {
+  const greeting = await readGreeting(stream);
+  if (greeting === null) return null;
+  if (!startsWithPrologue(greeting)) return "open";
+  if (greeting.length < GREETING_BYTES) return null;
+  const answer = respond(key, greeting.subarray(PROLOGUE.length, GREETING_BYTES), {
+    prologue: PROLOGUE,
+  });
+  if (answer === null) return "foreign";
+  await writeAll(stream, concat(PROLOGUE, answer.message));
+  const initialBytes = greeting.subarray(GREETING_BYTES);
+  const sealed = new SealedStream(stream, answer.keys, {
+    initialBytes,
+    onTampered,
+  });
+  return await sealed.awaitFirstRecord() ? sealed : "repeated";
+}
+
+/**
+ * Reads the peer's first bytes: a complete greeting and possibly more, or whatever else it sends.
+ * Returns null if the peer closes the connection without sending anything.
+ */
+async function readGreeting(stream: ByteStream): Promise<Uint8Array | null> {
+  // Read more than a greeting: closing a connection with unread data would discard our reply too.
+  const bytes = new Uint8Array(4096);
+  let length = 0;
+  do {
+    const count = await stream.read(bytes.subarray(length));
+    if (count === null) return length === 0 ? null : bytes.subarray(0, length);
+    length += count;
+  } while (length < GREETING_BYTES && startsWithPrologue(bytes.subarray(0, length)));
+  return bytes.subarray(0, length);
+}
+
+function startsWithPrologue(bytes: Uint8Array): boolean {
+  return bytes.subarray(0, PROLOGUE.length).every((byte, i) => byte === PROLOGUE[i]);
+}
+
+/** Extracts the reason from the unencrypted frame with which the peer rejects us. */
+function parseRefusal(bytes: Uint8Array): string {
+  try {
+    const reader = new FrameReader();
+    reader.push(bytes);
+    return text(1, 200)((decodeValue(reader.read()!) as { reason: unknown }).reason, "reason");
+  } catch {
+    return "it doesn't answer like mpcomm";
+  }
+}
+
+interface SealedStreamOptions {
+  /** Bytes that were read along with the handshake. */
+  readonly initialBytes: Uint8Array;
+  /** Called when a third party has injected data. */
+  readonly onTampered: () => void;
+}
+
+/** One end of an encrypted connection. */
+class SealedStream implements ByteStream {
+  readonly localAddr: Deno.NetAddr;
+  readonly remoteAddr: Deno.NetAddr;
+  readonly #stream: ByteStream;
+  readonly #seal: RecordSeal;
+  /** The received ciphertext is `#buffer[#start .. #end)`. */
+  #buffer = new Uint8Array(4096);
+  #start = 0;
+  #end = 0;
+  /** Decrypted bytes that haven't been read yet. */
+  #text = EMPTY;
+  readonly #onTampered: () => void;
+
+  constructor(
+    stream: ByteStream,
+    keys: ConnectionKeys,
+    { initialBytes, onTampered }: SealedStreamOptions,
+  ) {
+    this.#onTampered = onTampered;
+    this.#buffer.set(initialBytes);
+    this.#end = initialBytes.length;
+    this.#stream = stream;
+    this.#seal = new RecordSeal(keys);
+    this.localAddr = stream.localAddr;
+    this.remoteAddr = stream.remoteAddr;
+  }
+
+  /** Writes as much as fits into one record, and returns that length. */
+  async write(bytes: Uint8Array): Promise<number> {
+    const text = bytes.subarray(0, MAX_RECORD_TEXT_BYTES);
+    await writeAll(this.#stream, this.#seal.seal(text));
+    return text.length;
+  }
+
+  /** @throws {Error} if a record fails authentication. */
+  async read(target: Uint8Array): Promise<number | null> {
+    while (this.#text.length === 0) {
+      if (!this.#openNext() && !await this.#readMore()) return null;
+    }
+    let length = 0;
+    do {
+      const part = this.#text.subarray(0, target.length - length);
+      target.set(part, length);
+      length += part.length;
+      this.#text = this.#text.subarray(part.length);
+    } while (this.#text.length === 0 && length < target.length && this.#openNext());
+    return length;
+  }
+
+  close(): void {
+    this.#stream.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  setKeepAlive(keepAlive?: boolean): void {
+    this.#stream.setKeepAlive(keepAlive);
+  }
+
+  setNoDelay(noDelay?: boolean): void {
+    this.#stream.setNoDelay(noDelay);
+  }
+
+  /**
+   * Waits for the first record, which proves that the peer has the secret and isn't a replay.
+   * Returns whether it arrives.
+   */
+  async awaitFirstRecord(): Promise<boolean> {
+    while (!this.#openNext()) {
+      if (!await this.#readMore()) return false;
+    }
+    return true;
+  }
+
+  /** Decrypts the next record, which may be empty. Returns false if it is incomplete. */
+  #openNext(): boolean {
+    const end = this.#start + RECORD_HEADER_BYTES + this.#nextLength();
+    if (end > this.#end) return false;
+    const text = this.#seal.open(this.#buffer.subarray(this.#start + RECORD_HEADER_BYTES, end));
+    if (text === null) {
+      this.#onTampered();
+      throw new Error("its data has been tampered with");
+    }
+    this.#start = end;
+    this.#text = text;
+    return true;
+  }
+
+  /** Returns false at the end of the stream. */
+  async #readMore(): Promise<boolean> {
+    this.#makeRoom();
+    const count = await this.#stream.read(this.#buffer.subarray(this.#end));
+    if (count === null && this.#start < this.#end) throw new Error("it was cut off");
+    this.#end += count ?? 0;
+    return count !== null;
+  }
+
+  /** Returns the next record's length, or the minimum if its header is incomplete. */
+  #nextLength(): number {
+    const isKnown = this.#end - this.#start >= RECORD_HEADER_BYTES;
+    return isKnown ? recordLength(this.#buffer, this.#start) : TAG_BYTES;
+  }
+
+  /** Compacts the buffer, and grows it if the next record doesn't fit. */
+  #makeRoom(): void {
+    const needed = RECORD_HEADER_BYTES + this.#nextLength();
+    const rest = this.#buffer.subarray(this.#start, this.#end);
+    const buffer = needed > this.#buffer.length
+      ? new Uint8Array(Math.max(needed, 64 * 1024))
+      : this.#buffer;
+    buffer.set(rest);
+    this.#buffer = buffer;
+    this.#start = 0;
+    this.#end = rest.length;
+  }
+}
+
+async function writeAll(stream: ByteStream, bytes: Uint8Array): Promise<void> {
+  for (let written = 0; written < bytes.length;) {
+    written += await stream.write(bytes.subarray(written));
+  }
+}
+
+function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const all = new Uint8Array(first.length + second.length);
+  all.set(first);
+  all.set(second, first.length);
+  return all;
+}

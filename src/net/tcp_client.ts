@@ -1,0 +1,220 @@
+/** The client side of framed TCP connections. */
+
+import { type Address, isLoopback, unmapHost } from "../base/address.ts";
+import { externalHosts, isOwnHost } from "./own_addresses.ts";
+import { isIP, resolveAll } from "./resolve.ts";
+import type { Authenticator } from "./authenticator.ts";
+import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
+import { connectError } from "./tcp_errors.ts";
+
+/**
+ * Holds the host by which others know this machine. Connections to that host use loopback, because
+ * many machines behind NAT can't reach their own external address.
+ */
+export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
+
+/** How long an attempt may go unanswered before the next address is tried too (RFC 8305, section 5). */
+const ATTEMPT_DELAY_MS = 250;
+
+/** How long to probe a name's addresses for a live one. */
+const PROBE_TIMEOUT_MS = 2000;
+
+export interface ConnectOptions extends ConnectionOptions {
+  /**
+   * Without a timeout, the operating system tries for two minutes.
+   *
+   * @default {5000}
+   */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /** Encrypts the connection if the group is closed. */
+  readonly authenticator?: Authenticator | undefined;
+  /**
+   * Whether users start the peer with `--listen`, so that the error can suggest that option.
+   *
+   * @default {false}
+   */
+  readonly isServer?: boolean;
+}
+
+/**
+ * Connects to `address`. `what` names the peer in error messages, such as "manager".
+ *
+ * @throws {Error} if the connection fails or the host is unknown.
+ */
+export async function connectTcp(
+  what: string,
+  address: Address,
+  options: ConnectOptions = {},
+): Promise<TcpConnection> {
+  return new TcpConnection(await openTcp(what, address, options), options);
+}
+
+/** Like {@linkcode connectTcp}, for callers that handle raw bytes. */
+export async function openTcp(
+  what: string,
+  address: Address,
+  options: Pick<ConnectOptions, "timeoutMs" | "signal" | "isServer" | "authenticator"> = {},
+): Promise<ByteStream> {
+  const { timeoutMs = 5000 } = options;
+  const isLocal = address.host === Deno.env.get(OWN_HOST_VARIABLE);
+  const hostnames = isLocal
+    ? [address.host.includes(":") ? "::1" : "127.0.0.1"]
+    : await resolveAll(address.host, { timeoutMs });
+  const timeout = new AbortController();
+  const timer = setTimeout(
+    () => timeout.abort(new DOMException(`no answer within ${timeoutMs} ms`, "TimeoutError")),
+    timeoutMs,
+  );
+  const signal = AbortSignal.any([timeout.signal, ...(options.signal ? [options.signal] : [])]);
+  try {
+    const conn = await connectToAny(
+      hostnames,
+      (hostname, signal) => connect(hostname, address.port, signal),
+      signal,
+      Math.min(ATTEMPT_DELAY_MS, timeoutMs / hostnames.length),
+    );
+    return options.authenticator?.seal
+      ? await handshake(conn, options.authenticator, signal)
+      : conn;
+  } catch (error) {
+    throw connectError(signal.aborted ? signal.reason : error, what, address, options.isServer);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/**
+ * Whether either end has changed its address since the connection to `address` was opened. If so, a
+ * silent connection should be replaced rather than waited for.
+ */
+export async function isOutdated(
+  { local, remote }: Pick<TcpConnection, "local" | "remote">,
+  address: Address,
+): Promise<boolean> {
+  if (isLoopback(remote.host)) return false;
+  if (externalHosts().length > 0 && !isOwnHost(local.host)) return true;
+  if (isIP(address.host) !== 0) return false;
+  return await resolveAll(address.host).then((hosts) => !hosts.includes(remote.host), () => false);
+}
+
+/**
+ * Picks one address of a host. If its name has several, returns the first that accepts a TCP
+ * connection on the port, or else the first.
+ *
+ * @throws {Error} naming the host, if it has no address of that family.
+ */
+export async function resolveReachable({ host, port }: Address, family: 4 | 6): Promise<string> {
+  const hostnames = await resolveAll(host, { family });
+  if (hostnames.length === 1) return hostnames[0]!;
+  try {
+    using conn = await connectToAny(
+      hostnames,
+      (hostname, signal) => connect(hostname, port, signal),
+      AbortSignal.timeout(PROBE_TIMEOUT_MS),
+      Math.min(ATTEMPT_DELAY_MS, PROBE_TIMEOUT_MS / hostnames.length),
+    );
+    return conn.remoteAddr.hostname;
+  } catch {
+    return hostnames[0]!; // The host may be open only to UDP.
+  }
+}
+
+/**
+ * Returns the first connection that any of the addresses accepts ("Happy Eyeballs", RFC 8305).
+ * Attempts overlap: the next one starts after `delayMs`, or as soon as one fails.
+ *
+ * @throws The most informative error, once all attempts have failed.
+ */
+export async function connectToAny<Connection extends { close(): void }>(
+  hostnames: readonly string[],
+  connect: (hostname: string, signal: AbortSignal) => Promise<Connection>,
+  signal: AbortSignal,
+  delayMs: number,
+): Promise<Connection> {
+  const result = Promise.withResolvers<Connection>();
+  const attempts: AbortController[] = [];
+  const errors: unknown[] = [];
+  let isConnected = false;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+
+  function startNext(): void {
+    clearTimeout(timer);
+    const hostname = hostnames[attempts.length];
+    if (hostname === undefined) return;
+    const attempt = new AbortController();
+    attempts.push(attempt);
+    if (attempts.length < hostnames.length) timer = setTimeout(startNext, delayMs);
+    connect(hostname, AbortSignal.any([signal, attempt.signal])).then((connection) => {
+      if (isConnected) return connection.close();
+      isConnected = true;
+      clearTimeout(timer);
+      for (const other of attempts) if (other !== attempt) other.abort();
+      result.resolve(connection);
+    }, (error) => {
+      if (isConnected) return;
+      if (errors.push(error) === hostnames.length) result.reject(pickError(errors));
+      else startNext();
+    });
+  }
+
+  startNext();
+  return await result.promise;
+}
+
+/**
+ * Callers take "connection refused" to mean that no server is listening. That holds only if every
+ * routable address refuses.
+ */
+function pickError(errors: readonly unknown[]): unknown {
+  const isRefused = (error: unknown) => error instanceof Deno.errors.ConnectionRefused;
+  return errors.find((error) => !isRefused(error) && !isUnroutable(error)) ??
+    errors.find(isRefused) ?? errors[0];
+}
+
+/** Whether this machine can't use the address at all, as when it has no IPv6. */
+function isUnroutable(error: unknown): boolean {
+  const { code, message } = error as Error & { readonly code?: string };
+  return code === "EADDRNOTAVAIL" || code === "ENETUNREACH" ||
+    /^Address family not supported/.test(message);
+}
+
+async function connect(hostname: string, port: number, signal: AbortSignal): Promise<Deno.TcpConn> {
+  const conn = await Deno.connect({ hostname, port, signal });
+  if (!isSelfConnection(conn)) return conn;
+  conn.close();
+  throw new Deno.errors.ConnectionRefused();
+}
+
+/** Runs the handshake and returns the encrypted stream. */
+async function handshake(
+  conn: Deno.TcpConn,
+  authenticator: Authenticator,
+  signal: AbortSignal,
+): Promise<ByteStream> {
+  const abort = () => conn.close();
+  signal.addEventListener("abort", abort, { once: true });
+  try {
+    const host = unmapHost(conn.remoteAddr.hostname);
+    const stream = await authenticator.seal!.connect(
+      conn,
+      () => void authenticator.refuse(host, "changed"),
+    );
+    signal.throwIfAborted();
+    return stream;
+  } catch (error) {
+    if (!signal.aborted) conn.close();
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", abort);
+  }
+}
+
+/**
+ * Whether the socket is connected to itself. TCP allows that if the operating system picks the
+ * target port, on which no server listens, for our end. Such a connection would keep a restarting
+ * server from binding the port.
+ */
+function isSelfConnection({ localAddr, remoteAddr }: Deno.TcpConn): boolean {
+  return localAddr.port === remoteAddr.port && localAddr.hostname === remoteAddr.hostname;
+}

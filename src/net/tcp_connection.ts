@@ -1,0 +1,432 @@
+/**
+ * A TCP connection that carries framed msgpack messages.
+ *
+ * ```ts
+ * import { TcpServer } from "./tcp_server.ts";
+ * import { connectTcp } from "./tcp_client.ts";
+ *
+ * const server = await TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
+ *   for await (const message of connection) await connection.send(message);
+ * });
+ * const client = await connectTcp("echo server", server.address);
+ * await client.send({ type: "hello" });
+ * console.assert(JSON.stringify(await client.receive()) === '{"type":"hello"}');
+ * client.close();
+ * await server.close();
+ * ```
+ *
+ * @module
+ */
+
+import { type Address, unmapHost } from "../base/address.ts";
+import {
+  encodeFrame,
+  FrameReader,
+  HEADER_BYTES,
+  MAX_FRAME_BYTES,
+  readFrameLength,
+} from "../codec/framing.ts";
+import { decodeValue } from "../codec/msgpack.ts";
+import type { ByteStream } from "./authenticator.ts";
+import { PacedDeadline } from "../os/pause.ts";
+import { shortReason } from "./tcp_errors.ts";
+
+export type { ByteStream };
+
+export interface ConnectionOptions {
+  /**
+   * The largest message in either direction.
+   *
+   * @default {1048576}
+   */
+  readonly maxFrameBytes?: number;
+  /**
+   * How long the peer may take to send its whole next message, counted from when we start waiting,
+   * and to accept what we send. After that the connection is closed, so a client that stalls or
+   * trickles bytes can't hold a slot. Links of 64 kbit/s or more get the time that they need.
+   * Infinity suits sessions where silence is normal; TCP keepalive then detects a dead machine.
+   *
+   * @default {Infinity}
+   */
+  readonly deadlineMs?: number;
+  /**
+   * The deadline for the peer's first message.
+   *
+   * @default {deadlineMs}
+   */
+  readonly firstDeadlineMs?: number;
+  /**
+   * The limit of the send queue. Exceeding it closes the connection, because the peer isn't
+   * reading. Callers that await each `send` never reach it.
+   *
+   * @default {16777216}
+   */
+  readonly maxQueuedBytes?: number;
+}
+
+/** The close reason when the peer closes at a message boundary. */
+const CLOSED_BY_PEER = "closed by the other side";
+
+/** The frames that were queued while the previous batch was being written. */
+interface Batch {
+  readonly frames: Uint8Array[];
+  bytes: number;
+  readonly written: PromiseWithResolvers<boolean>;
+}
+
+/**
+ * A connection starts with a small read buffer, and switches to the large one once a read fills it.
+ */
+const FIRST_READ_BUFFER_BYTES = 4 * 1024;
+const READ_BUFFER_BYTES = 64 * 1024;
+/** From this average size on, concatenating frames costs more than writing each separately. */
+const LARGE_FRAME_BYTES = 32 * 1024;
+/** How long `finish` waits for the peer to read the queued data. */
+const LINGER_MS = 2000;
+
+/**
+ * One end of a connection that carries messages.
+ *
+ * Nothing that the peer does makes a method throw. Instead the connection closes, `receive` returns
+ * undefined, `send` returns false, and {@linkcode closeReason} gives the reason.
+ */
+export class TcpConnection implements AsyncIterable<unknown>, Disposable {
+  readonly remote: Address;
+  readonly local: Address;
+  readonly #conn: ByteStream;
+  readonly #maxFrameBytes: number;
+  #deadlineMs: number;
+  /** The deadline for the next message. */
+  #messageDeadlineMs: number;
+  readonly #maxQueuedBytes: number;
+  readonly #reader: FrameReader;
+  #readBuffer = new Uint8Array(FIRST_READ_BUFFER_BYTES);
+  #receiving = false;
+  #queue: Batch = newBatch();
+  /** Bytes that were sent but not yet fully written. */
+  #queuedBytes = 0;
+  #writing: Promise<void> | undefined;
+  #closeReason: string | null = null;
+  #hasReceived = false;
+  #malformed = false;
+  #closed = false;
+
+  /** Takes ownership of an open connection. */
+  constructor(conn: ByteStream, options: ConnectionOptions = {}) {
+    this.#conn = conn;
+    this.#maxFrameBytes = options.maxFrameBytes ?? MAX_FRAME_BYTES;
+    this.#deadlineMs = options.deadlineMs ?? Infinity;
+    this.#messageDeadlineMs = options.firstDeadlineMs ?? this.#deadlineMs;
+    this.#maxQueuedBytes = options.maxQueuedBytes ?? 16 * 1024 * 1024;
+    this.#reader = new FrameReader(this.#maxFrameBytes);
+    this.remote = { host: unmapHost(conn.remoteAddr.hostname), port: conn.remoteAddr.port };
+    this.local = { host: unmapHost(conn.localAddr.hostname), port: conn.localAddr.port };
+    try {
+      conn.setKeepAlive(true);
+      conn.setNoDelay(true);
+    } catch {
+      // The peer has reset the connection; the first read will report it.
+    }
+  }
+
+  /** Why nothing more will be received; null while the connection is open. */
+  get closeReason(): string | null {
+    return this.#closeReason;
+  }
+
+  /** Whether the peer closed the connection cleanly, without a reset or any other failure. */
+  get isClosedByPeer(): boolean {
+    return this.#closeReason === CLOSED_BY_PEER;
+  }
+
+  /** Whether a complete message has arrived. */
+  get hasReceived(): boolean {
+    return this.#hasReceived;
+  }
+
+  /** Whether the peer started an encryption handshake on this plain connection. */
+  get isPeerEncrypted(): boolean {
+    return !this.#hasReceived && this.#reader.isSealed;
+  }
+
+  /** Whether the peer sent an invalid message. */
+  get malformed(): boolean {
+    return this.#malformed;
+  }
+
+  /**
+   * Queues a message. Small messages that are sent in one turn of the event loop go out in one
+   * write.
+   *
+   * @returns A promise that never rejects: true once the operating system has the message, false if
+   * the connection closed first.
+   * @throws {TypeError} if the message can't be encoded.
+   * @throws {RangeError} if it exceeds the frame limit.
+   */
+  send(message: unknown): Promise<boolean> {
+    if (this.#closed) return Promise.resolve(false);
+    return this.sendFrame(encodeFrame(message, this.#maxFrameBytes));
+  }
+
+  /** Sends an already encoded message, like {@linkcode send}. The bytes must not change. */
+  sendFrame(frame: Uint8Array): Promise<boolean> {
+    if (this.#closed) return Promise.resolve(false);
+    if (this.#queuedBytes > 0 && this.#queuedBytes + frame.length > this.#maxQueuedBytes) {
+      this.#closeWith(`it left more than ${this.#maxQueuedBytes} bytes unread`);
+      return Promise.resolve(false);
+    }
+    this.#queue.frames.push(frame);
+    this.#queue.bytes += frame.length;
+    this.#queuedBytes += frame.length;
+    const { written } = this.#queue;
+    this.#writing ??= this.#write();
+    return written.promise;
+  }
+
+  /**
+   * Returns the next decoded message, or undefined once the connection has closed. Binaries in it
+   * are views of memory that belongs to this message alone.
+   *
+   * @throws {Error} if a receive is already pending: a connection has one reader.
+   */
+  async receive(): Promise<unknown> {
+    const body = await this.#next(false);
+    return body === undefined ? undefined : this.decode(body);
+  }
+
+  /** Like {@linkcode receive}, but undecoded. */
+  receiveBody(): Promise<Uint8Array | undefined> {
+    return this.#next(false);
+  }
+
+  /**
+   * Like {@linkcode receive}, but returns a copy of all complete frames that have arrived, at least
+   * one, undecoded and with their headers.
+   */
+  receiveFrames(): Promise<Uint8Array | undefined> {
+    return this.#next(true);
+  }
+
+  /**
+   * Decodes a message from this connection. If it is malformed, closes the connection and returns
+   * undefined.
+   */
+  decode(body: Uint8Array): unknown {
+    try {
+      return decodeValue(body);
+    } catch (error) {
+      this.#failMalformed(error);
+      return undefined;
+    }
+  }
+
+  /**
+   * Passes every further message to `onMessage`, undecoded, until the connection closes. The bytes
+   * are reused once `onMessage` returns. This is cheaper than `receive` for many small messages.
+   *
+   * @throws {Error} like {@linkcode receive}.
+   */
+  async receiveAll(onMessage: (body: Uint8Array) => void): Promise<void> {
+    if (this.#receiving) throw new Error("The connection is already being read");
+    this.#receiving = true;
+    try {
+      this.#dispatchAll(onMessage);
+      while (this.#closeReason === null) {
+        // Inlined: a promise costs as much as a small message.
+        const count = await this.#conn.read(this.#readBuffer);
+        if (count === null) this.#handleEnd();
+        else if (this.#reader.pendingBytes === 0 && this.#isOneFrame(count)) {
+          this.#hasReceived = true;
+          onMessage(this.#readBuffer.subarray(HEADER_BYTES, count));
+        } else {
+          this.#reader.push(this.#readBuffer.subarray(0, count));
+          this.#dispatchAll(onMessage);
+        }
+      }
+    } catch (error) {
+      this.#closeWith(shortReason(error));
+    } finally {
+      this.#receiving = false;
+    }
+  }
+
+  /**
+   * Replaces `deadlineMs`, for sessions in which the peer has promised heartbeats. A pending
+   * `receive` keeps its deadline.
+   */
+  setDeadline(ms: number): void {
+    this.#deadlineMs = this.#messageDeadlineMs = ms;
+  }
+
+  /** Yields messages until the connection closes. Leaving the loop early doesn't close it. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<unknown> {
+    for (
+      let message = await this.receive();
+      message !== undefined;
+      message = await this.receive()
+    ) {
+      yield message;
+    }
+  }
+
+  /**
+   * Closes the connection because the peer sent an invalid or unexpected message. Queued messages,
+   * such as an error, are still sent.
+   */
+  async reject(reason: string): Promise<void> {
+    this.#malformed = true;
+    this.#closeReason ??= reason;
+    await this.finish();
+  }
+
+  /** Flushes the queue and closes, waiting at most two seconds for the peer to read. */
+  async finish(): Promise<void> {
+    const timer = setTimeout(() => this.close(), Math.min(LINGER_MS, this.#deadlineMs));
+    await this.#writing;
+    clearTimeout(timer);
+    this.close();
+  }
+
+  /** Closes the connection immediately, discarding the queue. */
+  close(): void {
+    this.#closeWith("closed here");
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #next(isAll: boolean): Promise<Uint8Array | undefined> {
+    if (this.#receiving) throw new Error("The connection is already being read");
+    let bytes = this.#nextFrame(isAll);
+    if (bytes === undefined && this.#closeReason === null) {
+      const withinMs = this.#messageDeadlineMs;
+      const deadline = this.#deadline(withinMs, "no message came");
+      this.#receiving = true;
+      try {
+        while (bytes === undefined && this.#closeReason === null) {
+          const count = await this.#conn.read(this.#readBuffer);
+          this.#handleRead(count);
+          deadline?.extend(count ?? 0);
+          bytes = this.#nextFrame(isAll);
+        }
+      } catch (error) {
+        this.#closeWith(shortReason(error));
+      }
+      this.#receiving = false;
+      deadline?.stop();
+    }
+    this.#messageDeadlineMs = this.#deadlineMs;
+    return bytes;
+  }
+
+  #dispatchAll(onMessage: (body: Uint8Array) => void): void {
+    for (let body = this.#nextFrame(); body !== undefined; body = this.#nextFrame()) {
+      onMessage(body);
+    }
+  }
+
+  /**
+   * Whether the bytes read are exactly one frame, which is common if frames are written one at a
+   * time.
+   */
+  #isOneFrame(count: number): boolean {
+    const length = count - HEADER_BYTES;
+    return length > 0 && length <= this.#maxFrameBytes &&
+      readFrameLength(this.#readBuffer) === length;
+  }
+
+  /** Returns a buffered frame. Always undefined after {@linkcode reject} or {@linkcode close}. */
+  #nextFrame(isAll = false): Uint8Array | undefined {
+    if (this.#closed || this.#malformed) return undefined;
+    try {
+      const body = isAll ? this.#reader.readAll() : this.#reader.read();
+      if (body !== undefined) this.#hasReceived = true;
+      return body;
+    } catch (error) {
+      this.#failMalformed(error);
+      return undefined;
+    }
+  }
+
+  /** Handles the result of a read. */
+  #handleRead(count: number | null): void {
+    if (count === null) return this.#handleEnd();
+    this.#reader.push(this.#readBuffer.subarray(0, count));
+    if (count === FIRST_READ_BUFFER_BYTES) this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
+  }
+
+  #handleEnd(): void {
+    // The connection is only half closed, so replies can still be sent.
+    if (this.#reader.pendingBytes === 0) this.#closeReason ??= CLOSED_BY_PEER;
+    else this.#failMalformed(new Error("it ended in the middle of a frame"));
+  }
+
+  #failMalformed(error: unknown): void {
+    this.#malformed = true;
+    this.#closeWith(`malformed: ${(error as Error).message}`);
+  }
+
+  /** Writes batches until nothing is queued. */
+  async #write(): Promise<void> {
+    // Sends in this turn go out together.
+    await Promise.resolve();
+    while (this.#queue.frames.length > 0 && !this.#closed) {
+      const batch = this.#queue;
+      this.#queue = newBatch();
+      let ok = true;
+      for (const chunk of coalesce(batch)) ok &&= await this.#writeAll(chunk);
+      this.#queuedBytes -= batch.bytes;
+      batch.written.resolve(ok);
+    }
+    // The queue is empty, unless the connection closed.
+    this.#queue.written.resolve(false);
+    this.#queue = newBatch();
+    this.#writing = undefined;
+  }
+
+  async #writeAll(bytes: Uint8Array): Promise<boolean> {
+    const deadline = this.#deadline(this.#deadlineMs, "it read nothing");
+    try {
+      for (let written = 0; written < bytes.length;) {
+        const count = await this.#conn.write(written === 0 ? bytes : bytes.subarray(written));
+        deadline?.extend(count);
+        written += count;
+      }
+      return true;
+    } catch (error) {
+      this.#closeWith(shortReason(error));
+      return false;
+    } finally {
+      deadline?.stop();
+    }
+  }
+
+  #deadline(withinMs: number, failure: string): PacedDeadline | null {
+    if (withinMs === Infinity) return null;
+    return new PacedDeadline(withinMs, () => this.#closeWith(`${failure} within ${withinMs} ms`));
+  }
+
+  #closeWith(reason: string): void {
+    this.#closeReason ??= reason;
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#conn.close();
+  }
+}
+
+function newBatch(): Batch {
+  return { frames: [], bytes: 0, written: Promise.withResolvers() };
+}
+
+/** Returns the buffers to write, with small frames concatenated. */
+function coalesce({ frames, bytes }: Batch): readonly Uint8Array[] {
+  if (frames.length === 1 || bytes >= LARGE_FRAME_BYTES * frames.length) return frames;
+  const all = new Uint8Array(bytes);
+  let offset = 0;
+  for (const frame of frames) {
+    all.set(frame, offset);
+    offset += frame.length;
+  }
+  return [all];
+}

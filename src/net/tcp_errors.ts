@@ -1,0 +1,76 @@
+/**
+ * Human-readable TCP errors.
+ *
+ * @module
+ */
+
+import { RejectedError } from "./authenticator.ts";
+import { type Address, formatAddress, isLoopback, wildcardHostFor } from "../base/address.ts";
+
+/** Wraps a failure to listen on `address`. The original error is the cause. */
+export function listenError(error: unknown, address: Address): Error {
+  return new Error(describeListenError(error, address), { cause: error });
+}
+
+function describeListenError(error: unknown, address: Address): string {
+  const { host, port } = address;
+  if (error instanceof Deno.errors.AddrInUse) return `Port ${port} on ${host} is already in use`;
+  if (error instanceof Deno.errors.AddrNotAvailable) {
+    return `${host} is not an address of this machine`;
+  }
+  if (error instanceof Deno.errors.PermissionDenied) {
+    return `No permission to listen on ${formatAddress(address)}`;
+  }
+  return `Can't listen on ${formatAddress(address)} (${shortReason(error)})`;
+}
+
+/**
+ * Wraps a failure to connect to `what`, such as "manager", and adds a hint. The original error is
+ * the cause.
+ *
+ * @param isServer Whether users start the peer with `--listen`.
+ */
+export function connectError(
+  error: unknown,
+  what: string,
+  address: Address,
+  isServer = false,
+): Error {
+  if (error instanceof RejectedError) {
+    const message = `The ${what} at ${
+      formatAddress(address)
+    } rejected the connection: ${error.message}`;
+    return new Error(message, { cause: error });
+  }
+  const reason = `${shortReason(error)}${connectHint(error, address, isServer)}`;
+  return new Error(`No ${what} at ${formatAddress(address)} (${reason})`, { cause: error });
+}
+
+/** Returns a hint that starts with a colon, or "". */
+function connectHint(error: unknown, { host, port }: Address, isServer: boolean): string {
+  if (error instanceof Deno.errors.ConnectionRefused) {
+    if (isLoopback(host)) return ": is it running on this machine?";
+    if (!isServer) return "";
+    const listen = formatAddress({ host: wildcardHostFor(host), port });
+    return `: is it running, and open to other machines with --listen ${listen}?`;
+  }
+  return isUnanswered(error) ? `: is the address right, and TCP port ${port} open there?` : "";
+}
+
+/** Whether the host itself didn't answer, although a router or a firewall may have. */
+function isUnanswered(error: unknown): boolean {
+  const { name, code } = error as Error & { readonly code?: string };
+  return name === "TimeoutError" ||
+    ["ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH"].includes(code ?? "");
+}
+
+/**
+ * Returns an error's message without the operating system's error number, in lower case to fit into
+ * a sentence.
+ */
+export function shortReason(error: unknown): string {
+  if (error instanceof Deno.errors.ConnectionRefused) return "connection refused";
+  const message = error instanceof Error ? error.message : String(error);
+  const reason = (message.split("\n")[0] ?? "").replace(/ \(os error \d+\)$/, "");
+  return reason.charAt(0).toLowerCase() + reason.slice(1);
+}

@@ -1,0 +1,242 @@
+/**
+ * A server for framed TCP connections. It accepts, limits and counts them, and survives any input.
+ */
+
+import { type Address, unmapHost } from "../base/address.ts";
+import { bind } from "./bind.ts";
+import { pause } from "../os/pause.ts";
+import { Authenticator, type Refusal, remoteReason, type Seal } from "./authenticator.ts";
+import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
+
+/** Serves one connection, which is closed when the promise settles. */
+export type ConnectionHandler = (connection: TcpConnection) => Promise<void>;
+
+export interface ServerOptions extends ConnectionOptions {
+  /**
+   * At the limit, a new connection evicts the oldest one that hasn't sent anything yet. If all
+   * have, the new one is closed right after it is accepted, so that the others keep being served.
+   * Each connection needs 64 KiB and a file descriptor, of which a process often has 1024.
+   *
+   * @default {256}
+   */
+  readonly maxConnections?: number;
+  /** Admits connections. The default admits all. */
+  readonly authenticator?: Authenticator | undefined;
+  /** Called when a handler throws. That is a bug, but it closes only the handler's connection. */
+  readonly onError?: (error: unknown, remote: Address) => void;
+}
+
+/** Counts since the server started. */
+export interface ServerCounters {
+  /** Connections that were passed to the handler. */
+  accepted: number;
+  /** Connections closed immediately because there were too many. */
+  turnedAway: number;
+  /** Connections that sent invalid or unexpected messages. */
+  malformed: number;
+  /** Handlers that threw. */
+  failed: number;
+}
+
+/** The part of a listener that a server uses. */
+export interface Acceptor {
+  readonly addr: Deno.NetAddr;
+  accept(): Promise<Deno.TcpConn>;
+  /** Makes a pending accept fail. */
+  close(): void;
+}
+
+/** An accepted connection, before and after its handshake. */
+interface Client {
+  readonly conn: Deno.TcpConn;
+  /** Null until the client is admitted. */
+  connection: TcpConnection | null;
+}
+
+/** The timeout of the encryption handshake. */
+const HANDSHAKE_TIMEOUT_MS = 10_000;
+
+/**
+ * The delay after a failed accept. Without free file descriptors, accept fails immediately until a
+ * connection closes, so retrying without a delay would starve the open connections.
+ */
+const ACCEPT_RETRY_MS = 50;
+
+/** A listening socket and its connections. */
+export class TcpServer {
+  /** The bound address, with the actual port. */
+  readonly address: Address;
+  readonly counters: Readonly<ServerCounters>;
+  readonly #counters: ServerCounters = { accepted: 0, turnedAway: 0, malformed: 0, failed: 0 };
+  readonly #listener: Acceptor;
+  readonly #handler: ConnectionHandler;
+  readonly #options: ServerOptions;
+  readonly #maxConnections: number;
+  /** Oldest first. */
+  readonly #clients = new Set<Client>();
+  readonly #handlers = new Set<Promise<void>>();
+  readonly #authenticator: Authenticator;
+  readonly #closing = new AbortController();
+  readonly #accepting: Promise<void>;
+  #closed = false;
+
+  /**
+   * Listens on `address` and passes every connection to `handler`. Port 0 means any free port.
+   *
+   * @throws {Error} naming the address, if binding fails.
+   */
+  static async listen(
+    address: Address,
+    handler: ConnectionHandler,
+    options: ServerOptions = {},
+  ): Promise<TcpServer> {
+    const listener = await bind(
+      address,
+      (hostname) => Deno.listen({ hostname, port: address.port }),
+    );
+    return new TcpServer(listener, handler, options);
+  }
+
+  /** Serves an existing listener. */
+  constructor(listener: Acceptor, handler: ConnectionHandler, options: ServerOptions = {}) {
+    this.#listener = listener;
+    this.#handler = handler;
+    this.#options = options;
+    this.#authenticator = options.authenticator ?? new Authenticator();
+    this.#maxConnections = options.maxConnections ?? 256;
+    this.address = { host: listener.addr.hostname, port: listener.addr.port };
+    this.counters = this.#counters;
+    this.#accepting = this.#acceptAll();
+  }
+
+  /** Number of open connections. */
+  get connections(): number {
+    return this.#clients.size;
+  }
+
+  /** Stops listening, closes all connections and waits for their handlers. */
+  async close(): Promise<void> {
+    if (!this.#closed) {
+      this.#closed = true;
+      this.#closing.abort();
+      this.#listener.close();
+      for (const client of this.#clients) closeClient(client);
+    }
+    await this.#accepting;
+    await Promise.all(this.#handlers);
+  }
+
+  async #acceptAll(): Promise<void> {
+    while (!this.#closed) {
+      try {
+        this.#admit(await this.#listener.accept());
+      } catch {
+        // Either we are closing, a connection failed before it was accepted, or there are too many
+        // open files. None of these is a reason to stop serving.
+        await pause(ACCEPT_RETRY_MS, this.#closing.signal);
+      }
+    }
+  }
+
+  #admit(conn: Deno.TcpConn): void {
+    if (this.#closed || this.#clients.size >= this.#maxConnections && !this.#evictSilent(conn)) {
+      this.#counters.turnedAway++;
+      conn.close();
+      return;
+    }
+    const client: Client = { conn, connection: null };
+    this.#clients.add(client);
+    const handler = this.#serve(client).then(() => {
+      this.#clients.delete(client);
+      this.#handlers.delete(handler);
+    });
+    this.#handlers.add(handler);
+  }
+
+  /**
+   * Evicts the oldest silent client, preferring one from the new connection's own host. That way a
+   * flood from one host can't evict a distant member whose handshake is slow.
+   */
+  #evictSilent(incoming: Deno.TcpConn): boolean {
+    const isKnown = ({ connection }: Client) =>
+      connection !== null && (this.#authenticator.seal !== null || connection.hasReceived);
+    const silent = [...this.#clients].filter((client) => !isKnown(client));
+    const { hostname } = incoming.remoteAddr;
+    const client = silent.find(({ conn }) => conn.remoteAddr.hostname === hostname) ?? silent[0];
+    if (client === undefined) return false;
+    this.#authenticator.refuse(remoteHost(client), "silent");
+    closeClient(client);
+    this.#clients.delete(client);
+    return true;
+  }
+
+  async #serve(client: Client): Promise<void> {
+    const connection = await this.#authenticate(client);
+    if (connection !== null) {
+      this.#counters.accepted++;
+      client.connection = connection;
+      try {
+        await this.#handler(connection);
+      } catch (error) {
+        this.#counters.failed++;
+        this.#options.onError?.(error, connection.remote);
+      }
+      await connection.finish();
+      if (connection.isPeerEncrypted) this.#authenticator.refuse(connection.remote.host, "sealed");
+      else if (connection.malformed) this.#counters.malformed++;
+    }
+  }
+
+  /** Returns null if the client is rejected. */
+  async #authenticate(client: Client): Promise<TcpConnection | null> {
+    const { seal } = this.#authenticator;
+    const stream = seal === null ? client.conn : await this.#handshake(client, seal);
+    if (stream !== null && typeof stream !== "string") {
+      return new TcpConnection(stream, this.#options);
+    }
+    await this.#reject(client, stream);
+    return null;
+  }
+
+  /** Runs the server's handshake. Returns null if the connection closes meanwhile. */
+  async #handshake(client: Client, seal: Seal): Promise<ByteStream | Refusal | null> {
+    const timer = setTimeout(() => {
+      this.#authenticator.refuse(remoteHost(client), "silent");
+      closeClient(client);
+    }, HANDSHAKE_TIMEOUT_MS);
+    try {
+      return await seal.accept(
+        client.conn,
+        () => this.#authenticator.refuse(remoteHost(client), "changed"),
+      );
+    } catch {
+      return null;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** Closes the connection, and sends the reason first if it suggests a misconfiguration. */
+  async #reject(client: Client, refusal: Refusal | null): Promise<void> {
+    if (refusal !== null) this.#authenticator.refuse(remoteHost(client), refusal);
+    const reason = refusal === null ? null : remoteReason(refusal);
+    if (reason === null) return closeClient(client);
+    const connection = client.connection = new TcpConnection(client.conn);
+    // A coordinator's errors name the rejected request, but none has been read yet.
+    await connection.send({ type: "error", reason, request: "" });
+    await connection.finish();
+  }
+}
+
+function remoteHost({ conn }: Client): string {
+  return unmapHost(conn.remoteAddr.hostname);
+}
+
+function closeClient({ conn, connection }: Client): void {
+  if (connection !== null) return connection.close();
+  try {
+    conn.close();
+  } catch {
+    // It is already closed.
+  }
+}

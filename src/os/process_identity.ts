@@ -1,0 +1,113 @@
+/**
+ * Proof from the local kernel that another process has exited. Unlike a refused connection, it
+ * can't come from a firewall, a NAT or a proxy.
+ *
+ * A running process sends its identity to its peers. Peers in the same scope can later query the
+ * kernel about it. On Linux the scope consists of the boot ID, the PID namespace and the time
+ * namespace, which shifts the start times in /proc. On macOS it is the boot session. Other systems
+ * provide no identity.
+ */
+
+import type { ProcessIdentity } from "../codec/process_identity.ts";
+import { libc } from "./libc.ts";
+
+export type { ProcessIdentity };
+
+/** The index of `starttime` among the fields after the name: see proc_pid_stat(5). */
+const START_TIME_FIELD = 19;
+
+let own: ProcessIdentity | null | undefined;
+
+/** This process's identity; null if the system doesn't provide one. */
+export function ownIdentity(): ProcessIdentity | null {
+  if (own !== undefined) return own;
+  try {
+    own = Deno.build.os === "darwin" ? darwinIdentity() : linuxIdentity();
+  } catch {
+    own = null; // No /proc, or no permission.
+  }
+  return own;
+}
+
+/** Whether the local kernel proves that the process has exited. False if unknown. */
+export function hasExited(identity: ProcessIdentity): boolean {
+  return processState(identity) === "exited";
+}
+
+/**
+ * Queries the local kernel about a process. A stopped process counts as running, and so does one
+ * whose ID is in use by a process that /proc hides.
+ */
+export function processState(identity: ProcessIdentity): "running" | "exited" | "unknown" {
+  if (identity.scope !== ownIdentity()?.scope) return "unknown";
+  try {
+    Deno.kill(identity.pid, 0);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return "exited";
+    // Otherwise the process exists and belongs to another user.
+  }
+  if (identity.startTicks === 0) return "running";
+  // A missing entry proves nothing: hidepid hides other users' processes.
+  const stat = readStat(identity.pid);
+  if (stat === null) return "running";
+  return stat.isZombie || stat.startTicks !== identity.startTicks ? "exited" : "running";
+}
+
+/**
+ * Returns the boot ID, which is the first word of a scope, or null if the system doesn't provide
+ * one.
+ */
+export function ownBoot(): string | null {
+  return ownIdentity()?.scope.split(" ")[0] ?? null;
+}
+
+/** Whether the process started on another machine, or on this one before it rebooted. */
+export function isFromOtherBoot({ scope }: ProcessIdentity): boolean {
+  const boot = ownBoot();
+  return boot !== null && scope.split(" ")[0] !== boot;
+}
+
+function linuxIdentity(): ProcessIdentity {
+  const boot = Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
+  if (boot === "") throw new Error("The boot ID is hidden");
+  const scope = [boot, Deno.readLinkSync("/proc/self/ns/pid"), timeNamespace()].join(" ");
+  // Several IDs mean that /proc belongs to an outer PID namespace, where our PIDs refer to other
+  // processes.
+  const isOwnProc = /^NSpid:\s+\d+$/m.test(Deno.readTextFileSync("/proc/self/status"));
+  const startTicks = isOwnProc ? readStat(Deno.pid)?.startTicks ?? 0 : 0;
+  return { scope: isOwnProc ? scope : `${scope} outer`, pid: Deno.pid, startTicks };
+}
+
+function timeNamespace(): string {
+  try {
+    return Deno.readLinkSync("/proc/self/ns/time");
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return "time:none"; // Before Linux 5.6.
+    throw error;
+  }
+}
+
+/** Without a start time, a reused process ID counts as running, which errs on the safe side. */
+function darwinIdentity(): ProcessIdentity | null {
+  const name = new TextEncoder().encode("kern.bootsessionuuid\0");
+  const value = new Uint8Array(64);
+  const size = new BigUint64Array([BigInt(value.length)]);
+  if (libc("sysctlbyname")(name, value, size, null, 0n) !== 0) return null;
+  const boot = /^[0-9A-F-]{36}/i.exec(new TextDecoder().decode(value));
+  return boot === null ? null : { scope: boot[0], pid: Deno.pid, startTicks: 0 };
+}
+
+/** Null if /proc doesn't show the process. */
+function readStat(pid: number): { isZombie: boolean; startTicks: number } | null {
+  let stat: string;
+  try {
+    stat = Deno.readTextFileSync(`/proc/${pid}/stat`);
+  } catch {
+    return null;
+  }
+  // The name before these fields may contain spaces and brackets.
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const startTicks = Number(fields[START_TIME_FIELD]);
+  if (!Number.isSafeInteger(startTicks)) return null;
+  return { isZombie: fields[0] === "Z" || fields[0] === "X", startTicks };
+}

@@ -1,0 +1,91 @@
+/**
+ * Measures whether this process keeps up with incoming traffic: how many datagrams overflowed its
+ * receive buffers, and how much of the time it was busy.
+ *
+ * Only Linux provides this. It counts each socket's dropped datagrams (the last column of
+ * `/proc/net/udp`), and each thread's time spent running and waiting for a CPU
+ * (`/proc/PID/schedstat`, in nanoseconds). The event loop runs on the main thread, whose ID is the
+ * process's.
+ */
+
+import type { Millis } from "../base/process.ts";
+import { sumBy } from "../base/sum.ts";
+
+/** The kernel's cumulative counters. */
+export interface LoadCounts {
+  /** The dropped datagrams of each UDP port on this machine. */
+  readonly dropped: ReadonlyMap<number, number>;
+  /** How long the event loop has been running or runnable. */
+  readonly busyMs: Millis;
+}
+
+/** Returns the counters, or null if the system doesn't provide them. */
+export async function loadCounts(): Promise<LoadCounts | null> {
+  if (Deno.build.os !== "linux") return null;
+  const paths = ["/proc/net/udp", "/proc/net/udp6", "/proc/self/schedstat"];
+  // A kernel may have no IPv6, or no scheduler statistics.
+  const texts = await Promise.all(paths.map((path) => Deno.readTextFile(path).catch(() => "")));
+  return texts.every((text) => text === "") ? null : parseLoadCounts(texts.join("\n"));
+}
+
+const NS_PER_MS = 1e6;
+
+/** Parses the concatenated contents of these files. */
+export function parseLoadCounts(text: string): LoadCounts {
+  const dropped = new Map<number, number>();
+  let busyMs = 0;
+  for (const line of text.split("\n")) {
+    const cells = line.trim().split(/\s+/);
+    const [, digits] = /:([\dA-F]{4})$/.exec(cells[1] ?? "") ?? [];
+    if (digits !== undefined) {
+      const port = parseInt(digits, 16);
+      dropped.set(port, (dropped.get(port) ?? 0) + Number(cells.at(-1)));
+    } else if (/^\d+ \d+ \d+$/.test(line)) {
+      busyMs = (Number(cells[0]) + Number(cells[1])) / NS_PER_MS;
+    }
+  }
+  return { dropped, busyMs };
+}
+
+/** A process's load over an interval. */
+export interface ProcessLoad {
+  /** Datagrams that overflowed its receive buffers. */
+  readonly dropped: number;
+  /** The fraction of the time that its event loop was busy, in steps of 0.01. */
+  readonly busyRate: number;
+}
+
+/** Computes the load on `ports` from two readings that were taken `ms` apart. */
+export function loadBetween(
+  before: LoadCounts,
+  after: LoadCounts,
+  ports: readonly number[],
+  ms: Millis,
+): ProcessLoad {
+  const droppedAt = ({ dropped }: LoadCounts): number =>
+    sumBy(ports, (port) => dropped.get(port) ?? 0);
+  const dropped = droppedAt(after) - droppedAt(before);
+  const percent = Math.round(100 * (after.busyMs - before.busyMs) / Math.max(1, ms));
+  return { dropped: Math.max(0, dropped), busyRate: Math.min(100, Math.max(0, percent)) / 100 };
+}
+
+export class LoadMeter {
+  readonly #before: LoadCounts | null;
+  readonly #since: Millis = performance.now();
+
+  private constructor(before: LoadCounts | null) {
+    this.#before = before;
+  }
+
+  static async start(): Promise<LoadMeter> {
+    return new LoadMeter(await loadCounts());
+  }
+
+  /** Returns the load on `ports` since the start, or null if the system doesn't provide it. */
+  async read(ports: readonly number[]): Promise<ProcessLoad | null> {
+    const ms = performance.now() - this.#since;
+    const after = await loadCounts();
+    if (this.#before === null || after === null) return null;
+    return loadBetween(this.#before, after, ports, ms);
+  }
+}

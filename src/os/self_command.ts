@@ -1,0 +1,97 @@
+/**
+ * Starts child processes that run mpcomm itself.
+ *
+ * `lab` runs every member of the group as an operating system process. Each must run the same code
+ * as its parent, whether that came from the source tree, the self-extracting file or a `deno
+ * compile` executable.
+ */
+
+import { fileURLToPath } from "node:url";
+import { childVariables, type Variables } from "./environment.ts";
+import { startChild } from "./subprocess.ts";
+
+/**
+ * The flags with which `deno run` starts the bundle. They keep it from using the network or a stray
+ * configuration file. A list of permissions would protect nothing, since mpcomm runs other
+ * programs, and it would make Deno refuse files in /dev, /proc and /sys.
+ */
+export const BUNDLE_FLAGS: readonly string[] = [
+  "--quiet",
+  "--no-config",
+  "--no-lock",
+  "--no-remote",
+  "--no-npm",
+  "--unstable-net",
+  // Otherwise Deno reads every module that any import() names at each start.
+  "--unstable-lazy-dynamic-imports",
+  "--allow-all",
+];
+
+export interface SelfCommand {
+  /** The path of the executable. */
+  readonly command: string;
+  /** The caller's arguments come last. */
+  readonly args: string[];
+}
+
+/** Describes how mpcomm is running. */
+export interface RunningForm {
+  /** Whether this is a `deno compile` executable. */
+  readonly standalone: boolean;
+  /** The path of the running executable. */
+  readonly execPath: string;
+  /** The URL of the file containing this module's code: this file or a bundle's. */
+  readonly moduleUrl: string;
+  /** The URL of the module that was started. */
+  readonly mainUrl: string;
+}
+
+/** This module's path in the source tree. A bundle has another name. */
+const SOURCE_PATH = "/src/core/host/self_command.ts";
+
+/**
+ * Returns the command that starts mpcomm with `args`, in the same form as the running process.
+ *
+ * The source tree starts its own `main.ts` rather than the running program's main module, which
+ * differs in a test. `form` is for tests.
+ */
+export function selfCommand(args: readonly string[], form = runningForm()): SelfCommand {
+  const { standalone, execPath, moduleUrl, mainUrl } = form;
+  if (standalone) return { command: execPath, args: [...args] };
+  if (!moduleUrl.endsWith(SOURCE_PATH)) {
+    return { command: execPath, args: ["run", ...BUNDLE_FLAGS, fileURLToPath(mainUrl), ...args] };
+  }
+  const config = fileURLToPath(new URL("../../deno.json", moduleUrl));
+  const main = fileURLToPath(new URL("../../main.ts", moduleUrl));
+  return {
+    command: execPath,
+    args: ["run", "--quiet", "--allow-all", "--config", config, main, ...args],
+  };
+}
+
+export interface SpawnSelfOptions extends Omit<Deno.CommandOptions, "args"> {
+  /** Variables for the child alone. Programs that it starts don't inherit them. */
+  readonly ownEnv?: Variables;
+  /** A command that launches the child, whose command line is appended to it. */
+  readonly wrapper?: readonly string[];
+}
+
+/** Starts a child mpcomm process. */
+export function spawnSelf(
+  mpcommArgs: readonly string[],
+  options: SpawnSelfOptions,
+): Deno.ChildProcess {
+  const { ownEnv, wrapper = [], env, ...rest } = options;
+  const self = selfCommand(mpcommArgs);
+  const [command, ...args] = [...wrapper, self.command, ...self.args];
+  return startChild(command!, { ...rest, args, env: { ...childVariables(ownEnv), ...env } });
+}
+
+function runningForm(): RunningForm {
+  return {
+    standalone: Deno.build.standalone,
+    execPath: Deno.execPath(),
+    moduleUrl: import.meta.url,
+    mainUrl: Deno.mainModule,
+  };
+}

@@ -1,0 +1,143 @@
+/**
+ * Runs `mpcomm participant ... msend --stdin`: multicasts lines on behalf of an online participant,
+ * pipelined over one connection.
+ */
+
+import { Buffer } from "node:buffer";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
+import { newRequestId } from "../../persistent/host/coordinator_client.ts";
+import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
+import { RequestStream } from "../host/request_stream.ts";
+import { BYTE_DECODER, LineReader } from "../../cli/terminal/line_reader.ts";
+import type { Signals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+
+const PROGRESS_MS = 200;
+
+export interface MsendOptions {
+  readonly id: string;
+  readonly coordinator: Coordinators;
+  /** Fail after this time without an acknowledgement. */
+  readonly timeoutMs: number;
+  /** Encrypts the connection if the group is closed. */
+  readonly authenticator?: Authenticator | undefined;
+}
+
+/**
+ * Sends the lines of stdin byte for byte, and stops at the first one that can't be sent. Returns
+ * the exit code.
+ */
+export async function msendLines(
+  { id, coordinator, timeoutMs, authenticator }: MsendOptions,
+  terminal: Terminal,
+  signals: Signals,
+): Promise<number> {
+  const tracker = new SendTracker(terminal);
+  const stream = new RequestStream(coordinator, {
+    timeoutMs,
+    authenticator,
+    onWarning: (reason) => tracker.warnOfRetry(reason),
+    onCause: (cause) => tracker.warnOfRetry(cause),
+  });
+  const lines = new LineReader(terminal.input, MAX_TEXT_BYTES + 2, BYTE_DECODER);
+  const prefix = newRequestId();
+  const timer = setInterval(() => tracker.showProgress(), PROGRESS_MS);
+  const answers = new Set<Promise<void>>();
+  let onlyLine = "";
+  try {
+    for (let number = 1; !tracker.hasFailed; number++) {
+      const text = await lines.next(signals.stop);
+      if (text === null) break;
+      onlyLine = number === 1 ? text : "";
+      const payload = Buffer.from(text, "latin1"); // Latin-1 recovers the exact bytes, whether or not they are UTF-8.
+      if (payload.length > MAX_TEXT_BYTES) {
+        tracker.fail(number, `a message has at most ${MAX_TEXT_BYTES} bytes`);
+        break;
+      }
+      await stream.waitForCapacity();
+      if (tracker.hasFailed) break;
+      const request = `${prefix}-${number}`;
+      const answer = tracker.track(number, stream.send({ type: "msend", request, id, payload }));
+      answers.add(answer);
+      void answer.then(() => answers.delete(answer));
+    }
+    await Promise.all(answers);
+    if (onlyLine.includes("\r")) {
+      const advice = "if it has several lines, convert it with tr '\\r' '\\n'";
+      terminal.warn(`stdin is one message, since a CR alone ends no line; ${advice}`);
+    }
+  } finally {
+    clearInterval(timer);
+    await stream.close();
+  }
+  return signals.exitCode(tracker.finish());
+}
+
+/** Tracks and reports the outcomes of the lines. */
+class SendTracker {
+  readonly #terminal: Terminal;
+  readonly #startedAt = performance.now();
+  #acknowledged = 0;
+  /** The number of lines that were neither acknowledged nor refused. */
+  #unknown = 0;
+  #first: number | null = null;
+  #last: number | null = null;
+  #failure: string | null = null;
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== null;
+  }
+
+  /** Records that a line can't be sent. Only the first failure is reported. */
+  fail(line: number, reason: string): void {
+    this.#failure ??= `line ${line}: ${reason}`;
+  }
+
+  /** Awaits and records the outcome of a line. */
+  async track(line: number, answer: ReturnType<RequestStream["send"]>): Promise<void> {
+    try {
+      const reply = await answer;
+      if (reply.type === "error") return this.fail(line, reply.reason);
+      this.#acknowledged++;
+      this.#first ??= reply.seq;
+      this.#last = reply.seq;
+    } catch (error) {
+      this.#unknown++;
+      this.fail(line, (error as Error).message);
+    }
+  }
+
+  warnOfRetry(reason: string): void {
+    if (!this.hasFailed) this.#terminal.warn(`${reason}; trying again`);
+  }
+
+  showProgress(): void {
+    const seconds = (performance.now() - this.#startedAt) / 1000;
+    const rate = Math.round(this.#acknowledged / seconds);
+    this.#terminal.progress(`${this.#acknowledged} messages stored, ${rate} a second`);
+  }
+
+  /** Reports the result, and returns the exit code. */
+  finish(): number {
+    this.#terminal.progress("");
+    const messages = this.#acknowledged;
+    const fields = { messages, first: this.#first, last: this.#last };
+    const numbers = messages === 0 ? "" : `, numbers ${this.#first} to ${this.#last}`;
+    const count = messages === 1 ? "1 message" : `${messages} messages`;
+    if (this.#failure === null) {
+      this.#terminal.event({ event: "ok", command: "msend", ...fields });
+      this.#terminal.print(`${this.#terminal.green("ok:")} ${count} stored${numbers}`);
+      return 0;
+    }
+    const unknown = this.#unknown === 0 ? "" : `; ${this.#unknown} more may or may not be stored`;
+    const event = { event: "error", command: "msend", reason: this.#failure };
+    this.#terminal.event({ ...event, ...fields, unknown: this.#unknown });
+    this.#terminal.error(`msend: ${this.#failure} (${count} stored${numbers}${unknown})`);
+    return 1;
+  }
+}

@@ -1,0 +1,34 @@
+/** The options of `mpcomm participant`, shared by the command and its lazily loaded runner. */
+
+import type { OutputOptions } from "../../cli/options.ts";
+import type { SecretOptions } from "../../cli/secret_option.ts";
+import type { ServiceOptions } from "../../cli/service.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+
+export interface ParticipantOptions extends SecretOptions, ServiceOptions, OutputOptions {
+  readonly config?: string | undefined;
+  readonly action?: string | undefined;
+  readonly id?: string | undefined;
+  readonly log?: string | undefined;
+  readonly rotate?: number | "daily" | undefined;
+  readonly coordinator?: readonly Address[] | undefined;
+  readonly listen?: Address | undefined;
+  readonly advertise?: Address | undefined;
+  readonly noListen: boolean;
+  readonly exec?: string | undefined;
+  readonly takeOver: boolean;
+  readonly timeout?: Millis | undefined;
+  readonly stdin: boolean;
+}
+
+/** The hint for users who type commands after the options. */
+export const USE_EXEC = "commands go into --exec, as in --exec 'join; msend hello'";
+
+/**
+ * Whether the lines of stdin are to be multicast. Without a config file, the parser reads `msend`
+ * as the config argument.
+ */
+export function sendsLines({ config, action, stdin }: ParticipantOptions): boolean {
+  return action !== undefined || stdin && config === "msend";
+}

@@ -1,0 +1,181 @@
+/**
+ * `mpcomm participant`: a member of a persistent multicast.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import { optional } from "@optique/core/modifiers";
+import { argument } from "@optique/core/primitives";
+import type { Command } from "../../cli/command.ts";
+import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { quote } from "../../cli/quote.ts";
+import { duration, formatByteSize, parseByteSize } from "../../cli/values/quantities.ts";
+import { memberId } from "../../persistent/cli/persistent_config.ts";
+import { anyText, valueParser } from "../../cli/values/value_parser.ts";
+import { completePath, file, parsePath } from "../../cli/values/path.ts";
+import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
+import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
+
+const CONFIG = valueParser({
+  metavar: "CONFIG",
+  example: "a.conf",
+  parse: parsePath,
+  format: String,
+  complete: (prefix) => prefix.startsWith("-") ? [] : [completePath(prefix, "file")],
+});
+
+/** Accepts any text, so that a user who types a command here gets a helpful error. */
+const ACTION = valueParser({
+  metavar: "msend",
+  example: "msend",
+  parse: String,
+  format: String,
+  complete: () => ["msend"],
+});
+
+const PART_BYTES = { min: 1024, max: 1024 * 2 ** 30 };
+
+const ROTATION = valueParser<number | "daily">({
+  metavar: "WHEN",
+  example: "daily",
+  parse(text) {
+    if (text === "daily") return text;
+    if (/^\d/.test(text)) return parseByteSize(text, PART_BYTES);
+    throw new SyntaxError(`expected daily, or a size such as 100MiB, got ${quote(text)}`);
+  },
+  format: (when) => when === "daily" ? when : formatByteSize(when),
+  complete: () => ["daily"],
+});
+
+const parser = merge(
+  object("Arguments", {
+    config: maybeArgument(CONFIG, "A file with the ID, the log file and the coordinator"),
+    action: optional(argument(ACTION, { hidden: true })),
+  }),
+  object("Options", {
+    id: maybe("--id", memberId(), "The participant's ID, unique in the group"),
+    log: maybe("--log", file(), "The file to log messages to; an existing log is continued"),
+    rotate: maybe(
+      "--rotate",
+      ROTATION,
+      "Start a new log file daily (UTC), or at a size such as 100MiB; the earlier files stay " +
+        "next to it, and mpcomm log reads them all",
+    ),
+    coordinator: maybe(
+      "--coordinator",
+      connectAddresses(),
+      "The coordinator, or several separated by commas",
+    ),
+    listen: maybe(
+      "--listen",
+      listenAddress(),
+      "Where to listen for messages (TCP), unless a command names a port; port 0 means any " +
+        "free port (default: any port of the address from which the coordinator is reached)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where the coordinator reaches this participant, if a port is forwarded to it " +
+        "or it is in a cloud; port 0 stands for the port that it listens on (default: the " +
+        "address of --listen)",
+    ),
+    noListen: toggle(
+      ["--no-listen"],
+      "Open no port, and receive messages over an outbound connection to the coordinator; join " +
+        "falls back to that automatically if the coordinator can't reach the port",
+    ),
+    exec: maybe(
+      "--exec",
+      anyText("COMMANDS"),
+      "Run these commands first, separated by semicolons; write \\; for a semicolon in a " +
+        "message, and \\\\ for a backslash. If one of them fails, the exit code will be 1",
+    ),
+    takeOver: toggle(
+      ["--take-over"],
+      "Replace another process with this ID that is online, instead of being refused",
+    ),
+    timeout: maybe(
+      "--timeout",
+      duration({ minMs: 1, maxMs: 3_600_000 }),
+      "How long to try to reach the coordinator before a command fails (default: 10s; join, " +
+        "register and reconnect wait until it can be reached)",
+    ),
+    stdin: toggle(["--stdin"], "With msend: multicast each line of stdin"),
+  }),
+  secretOptions,
+  serviceOptions,
+  outputOptions,
+);
+
+export const command: Command<ParticipantOptions> = {
+  usage: [
+    "participant [CONFIG] [OPTIONS]",
+    "participant [CONFIG] [OPTIONS] msend --stdin",
+  ],
+  description: [
+    "Takes part in a persistent multicast. Messages that are sent while the participant is " +
+    "online arrive immediately. When it reconnects, it gets the messages that it missed, as far " +
+    "back as the coordinator's td allows. Each message is written to the log once, in the same " +
+    "order for all members.",
+    "Always start with join: the first time, the participant becomes a member; after that, it " +
+    "continues where its log ends. If the coordinator can't be reached yet, join waits.",
+    "The coordinator delivers to a port of the participant. If it can't reach that port, as " +
+    "behind NAT or a firewall, join gets the messages over an outbound connection instead. " +
+    "register and reconnect only warn.",
+    "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or several, " +
+    "separated by commas). --id, --log and --coordinator override it.",
+    "Commands, one per line: join [port], disconnect, deregister, msend [message], status, " +
+    "help, quit. join does either register [port] or reconnect [port], which are commands too. Each " +
+    "command gets one answer, either ok or why it failed. Without a port, any free one is " +
+    "used. The message is everything after msend and one space.",
+    "While a member is offline, msend puts the message into a queue on disk, next to the log. " +
+    "After join, the queue is sent first, in order, and each message exactly once.",
+    "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. At the end of a script on " +
+    "stdin, the process exits only if the participant isn't online; otherwise it keeps logging " +
+    "messages until it is stopped.",
+    "msend --stdin multicasts each line of stdin, on behalf of a participant that another " +
+    "process keeps online; it needs no log. The bytes of each line are sent as they are, " +
+    "without the line break (LF or CR LF).",
+    "Without a terminal, stdout has lines of NUMBER SENDER: TEXT, and the answers. With " +
+    "--json, stdout has the events ready, listening, outbound, connected, unconnected, " +
+    "unanswered, message, sent, ok, error, changed and warning.",
+  ],
+  parser,
+  examples: {
+    "participant --id a --log a.log --coordinator 127.0.0.1:5000": "type join, then msend hello",
+    "participant a.conf --exec join": "the same with a file, joining immediately",
+    "participant a.conf --no-listen --exec join": "the same without opening a port",
+    "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
+  },
+  check(options) {
+    const { config, action, stdin } = options;
+    if (action !== undefined && action !== "msend") {
+      throw new UsageError(`${quote(action)}: ${USE_EXEC}`);
+    }
+    const isSending = sendsLines(options);
+    if (isSending && !stdin) throw new UsageError("msend: needs --stdin");
+    if (stdin && !isSending) {
+      throw new UsageError("--stdin: only works with msend, as in msend --stdin");
+    }
+    for (const name of ["listen", "advertise"] as const) {
+      if (!options.noListen || options[name] === undefined) continue;
+      throw new UsageError(`--${name}: can't be used with --no-listen`);
+    }
+    for (const name of ["exec", "metrics", "rotate"] as const) {
+      if (!isSending || options[name] === undefined) continue;
+      throw new UsageError(`--${name}: can't be used with msend --stdin`);
+    }
+    if (config !== undefined && !(isSending && action === undefined)) return;
+    for (const name of ["id", "log", "coordinator"] as const) {
+      if (options[name] !== undefined || isSending && name === "log") continue;
+      throw new UsageError(`--${name} is missing (or a config file)`);
+    }
+  },
+  async run(options, terminal) {
+    return await (await import("./run_participant.ts")).runParticipant(options, terminal);
+  },
+};

@@ -1,0 +1,119 @@
+/** Runs `mpcomm log`. */
+
+import { inputError } from "../../cli/exit_codes.ts";
+import { printable } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
+import { describeLoss, type LossMarker } from "../host/log_markers.ts";
+import { describeRange, type Message } from "../../persistent/protocol/messages.ts";
+import { lossEvent, messageEvent } from "./participant_output.ts";
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** Prints a log, with backpressure from the reader of the output. Returns the exit code. */
+export async function printLog(path: string, terminal: Terminal): Promise<number> {
+  const { closed } = terminal;
+  const printer = new LogPrinter(terminal);
+  try {
+    for await (const entries of readLog(path)) {
+      printer.print(entries);
+      await terminal.waitForRoom(closed);
+      if (closed.aborted) break;
+    }
+  } catch (error) {
+    throw error instanceof UnreadableLog ? inputError(error) : error;
+  }
+  return 0;
+}
+
+/** Prints the same output for a rotated log as for a single file. */
+class LogPrinter {
+  readonly #terminal: Terminal;
+  #lines = "";
+  #store: string | null = null;
+  /** The sequence number after which the next message is expected. */
+  #last: number | null = null;
+  #isMember = true;
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+  }
+
+  print(entries: readonly LogEntry[]): void {
+    for (const entry of entries) {
+      if (entry.type === "message") this.#message(entry.message);
+      else if (entry.type === "store") this.#startStore(entry);
+      else if (entry.type === "deregistered") this.#endMembership();
+      else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
+      else if (entry.type === "torn") {
+        const what = entry.hidesLines
+          ? "a line with zero bytes, and all after it"
+          : "an incomplete last line";
+        this.#warn(`${entry.path}:${entry.line}: left out ${what}`);
+      }
+    }
+    this.#flush();
+  }
+
+  #message(message: Message): void {
+    const { seq, at, sender, payload } = message;
+    this.#checkGap(seq - 1);
+    this.#last = seq;
+    if (this.#terminal.json) return this.#event(messageEvent(message));
+    const text = printable(`${sender}: ${decoder.decode(payload)}`);
+    this.#lines += `${seq} ${new Date(at).toISOString()} ${text}\n`;
+  }
+
+  #startStore({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
+    if (isHead && store === this.#store && after === this.#last) return;
+    if (store === this.#store && this.#isMember) this.#checkGap(after);
+    else if (this.#store !== null && store !== this.#store) {
+      this.#warn(
+        "the messages from here on are from another store, with different sequence numbers",
+      );
+    }
+    this.#store = store;
+    this.#last = after;
+    this.#isMember = true;
+    this.#event({ event: "store", store, after, id });
+  }
+
+  /** Reports a loss, so that the `store` marker that follows needs no separate warning. */
+  #reportLoss(loss: LossMarker): void {
+    if (loss.type === "restored") {
+      this.#store = null;
+    } else if (this.#store !== null) {
+      this.#checkGap(loss.first - 1);
+      this.#last = loss.last;
+    }
+    this.#event(lossEvent(loss));
+    this.#warn(describeLoss(loss));
+  }
+
+  #endMembership(): void {
+    if (this.#isMember) this.#event({ event: "deregistered" });
+    this.#isMember = false;
+  }
+
+  /** Warns of a gap if the log continues after `seq`. */
+  #checkGap(seq: number): void {
+    if (this.#last === null || seq <= this.#last) return;
+    this.#warn(`the log lacks ${describeRange(this.#last + 1, seq)}`);
+  }
+
+  #warn(reason: string): void {
+    this.#event({ event: "warning", reason });
+    this.#flush();
+    this.#terminal.warn(reason);
+  }
+
+  /** JSON leaves some characters unescaped that a terminal would interpret. */
+  #event(object: Readonly<Record<string, unknown>>): void {
+    if (this.#terminal.json) this.#lines += `${printable(JSON.stringify(object))}\n`;
+  }
+
+  #flush(): void {
+    this.#terminal.write(this.#lines);
+    this.#lines = "";
+  }
+}

@@ -1,0 +1,150 @@
+/** Runs `mpcomm participant`. */
+
+import { undoOnFailure } from "../../cli/rollback.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
+import { Prompt } from "../../cli/terminal/prompt.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { removerIfUnused } from "../../os/new_paths.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { type Address, isLoopback } from "../../base/address.ts";
+import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
+import { REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
+import { msendLines } from "./msend_lines.ts";
+import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
+import { ParticipantOutput } from "./participant_output.ts";
+import { PARTICIPANT_COMMANDS, ParticipantSession, splitCommands } from "./participant_session.ts";
+import {
+  loadParticipantConfig,
+  type ParticipantConfig,
+} from "../../persistent/cli/persistent_config.ts";
+import { PARTICIPANT_METRICS } from "./participant_metrics.ts";
+import { warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+
+/** Runs the participant until it is stopped, and returns the exit code. */
+export async function runParticipant(
+  options: ParticipantOptions,
+  terminal: Terminal,
+): Promise<number> {
+  using prompt = new Prompt(terminal);
+  const { signals } = prompt;
+  const config = await resolveConfig(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
+  if (sendsLines(options)) {
+    const { timeout: timeoutMs = REQUEST_TIMEOUT_MS } = options;
+    return await msendLines({ ...config, timeoutMs, authenticator }, terminal, signals);
+  }
+  const output = new ParticipantOutput(terminal, config.id);
+  let session: ParticipantSession | null = null;
+  undoOnFailure(terminal, removerIfUnused(config.log));
+  const host = await openHost(options, config, authenticator, (event) => {
+    if (event.type === "listening") {
+      warnOfAddress(event.address, options, config, authenticator, terminal);
+    }
+    session?.handleEvent(event);
+  });
+  session = new ParticipantSession(host, output);
+  for (const { path, bytes } of host.repairs) {
+    terminal.warn(`${path}: removed an incomplete last line of ${bytes} bytes`);
+  }
+  output.ready(host, config.log);
+  serve(terminal, authenticator, PARTICIPANT_METRICS, () => host);
+  const inputEnded = Promise.withResolvers<void>();
+  let code = 0;
+  try {
+    const exec = execute(options.exec ?? "", session).then((isSuccess) => {
+      if (!isSuccess) code = 1;
+    });
+    const open = () =>
+      prompt.open({
+        output,
+        feed: (line) => session.feed(line),
+        onScriptEnd: () => {
+          if (host.logLockError === null) void session.endOfInput();
+          else inputEnded.resolve();
+        },
+      });
+    if (terminal.interactive) await open();
+    else void exec.then(open);
+    await Promise.race([signals.untilStopped(), session.quit, inputEnded.promise]);
+    prompt.close();
+    if (signals.stop.aborted) await session.stop();
+    await exec;
+    if (host.logLockError !== null) code = 1;
+  } finally {
+    prompt.close();
+    await host.close();
+  }
+  if (host.logFailure !== null) {
+    terminal.error(host.logFailure);
+    code = 1;
+  }
+  return signals.exitCode(code);
+}
+
+function warnOfAddress(
+  { host }: Address,
+  { listen, advertise }: ParticipantOptions,
+  { coordinator }: ParticipantConfig,
+  authenticator: Authenticator,
+  terminal: Terminal,
+): void {
+  warnIfExposed(host, authenticator, terminal);
+  // A coordinator on this machine reaches all of its addresses, and may be addressed by the
+  // machine's name.
+  const remote = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
+  if (listen === undefined && advertise === undefined || remote === undefined) return;
+  warnIfUnreachable(advertise?.host ?? host, remote, terminal);
+}
+
+/** Merges the config file with the options, which override it. */
+async function resolveConfig(
+  options: ParticipantOptions,
+  terminal: Terminal,
+): Promise<ParticipantConfig> {
+  const { config, action, id, log, coordinator } = options;
+  const isFile = config !== undefined && !(sendsLines(options) && action === undefined);
+  const file = isFile
+    ? await loadParticipantConfig(config, (text) => terminal.warn(text)).catch((error) => {
+      const advice = PARTICIPANT_COMMANDS.find(config) === undefined ? "" : `; ${USE_EXEC}`;
+      throw inputError(error, undefined, `${(error as Error).message}${advice}`);
+    })
+    : undefined;
+  return {
+    id: id ?? file?.id ?? "",
+    log: log ?? file?.log ?? "",
+    coordinator: coordinator ?? file?.coordinator ?? [],
+  };
+}
+
+async function openHost(
+  { log, listen, advertise, noListen, takeOver, timeout, rotate }: ParticipantOptions,
+  config: ParticipantConfig,
+  authenticator: Authenticator,
+  onEvent: ParticipantHostOptions["onEvent"],
+): Promise<ParticipantHost> {
+  try {
+    return await ParticipantHost.open({
+      ...config,
+      ...(listen === undefined ? {} : { listen }),
+      ...(advertise === undefined ? {} : { advertise }),
+      noListen,
+      takeOver,
+      rotate,
+      authenticator,
+      timeoutMs: timeout ?? REQUEST_TIMEOUT_MS,
+      startTimeoutMs: timeout ?? Infinity,
+      onEvent,
+    });
+  } catch (error) {
+    throw inputError(error, log === undefined ? undefined : "--log");
+  }
+}
+
+/** Executes the commands of `--exec`. Returns whether all succeeded. */
+async function execute(script: string, session: ParticipantSession): Promise<boolean> {
+  for (const line of splitCommands(script)) await session.feed(line);
+  return session.output.refused === 0;
+}

@@ -1,0 +1,241 @@
+/**
+ * The participant's side of a delivery connection, whichever side opened it. It answers `open`,
+ * logs the messages, and acknowledges them.
+ */
+
+import type { LogUpdate } from "../../persistent/protocol/log_state.ts";
+import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
+import type { OpenResult, Participant } from "../../persistent/protocol/participant.ts";
+import type { Millis } from "../../base/process.ts";
+import {
+  decodeDeliveryMessage,
+  type DeliveryMessage,
+  type DeliveryReply,
+  type Open,
+} from "../../persistent/wire/persistent_messages.ts";
+import { readDeliver } from "../../persistent/wire/deliver_frames.ts";
+import type { ParticipantLog } from "./participant_log.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { ownIdentity } from "../../os/process_identity.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+
+/**
+ * A coordinator that sends heartbeats every second counts as unreachable after this much silence.
+ */
+const HEARTBEAT_TIMEOUT_MS: Millis = 10_000;
+
+export interface DeliveryEvents {
+  /** A delivery connection has opened. */
+  readonly onConnected: () => void;
+  /** The update must be written to the log before the messages that follow. */
+  readonly onUpdate: (update: LogUpdate) => void;
+  /** The last open connection has closed. */
+  readonly onDisconnected: (reason: string) => void;
+  /**
+   * A delivery connection has closed, with the coordinator's reason if it gave one. The
+   * `Participant` has already been notified.
+   */
+  readonly onLinkClosed: (why: LinkCloseReason | null) => void;
+}
+
+export class DeliveryReceiver {
+  readonly #participant: Participant;
+  readonly #log: ParticipantLog;
+  readonly #events: DeliveryEvents;
+  /** The delivery connections, by the IDs that the `Participant` uses. */
+  readonly #links = new Map<number, TcpConnection>();
+  readonly #silentMs: Millis;
+  #lastLinkId = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** @param silentMs The heartbeat timeout for a coordinator that sends heartbeats. */
+  constructor(
+    participant: Participant,
+    log: ParticipantLog,
+    events: DeliveryEvents,
+    silentMs: Millis = HEARTBEAT_TIMEOUT_MS,
+  ) {
+    this.#silentMs = silentMs;
+    this.#participant = participant;
+    this.#log = log;
+    this.#events = events;
+  }
+
+  get isConnected(): boolean {
+    return this.#links.size > 0;
+  }
+
+  /** Stops the heartbeats until the next connection. */
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
+
+  /** Acknowledges the messages up to `seq`, which are now on disk. */
+  logged(seq: number): void {
+    this.#participant.logged(seq);
+    this.#acknowledge();
+  }
+
+  /**
+   * Answers `open`, and logs the messages that follow until the connection closes. Returns the
+   * coordinator's reason for closing, if it gave one.
+   */
+  async serve(connection: TcpConnection, open: Open): Promise<LinkCloseReason | null> {
+    const link = ++this.#lastLinkId;
+    const result = this.#participant.open(link, open, performance.now());
+    if (result.type === "refused") {
+      void connection.send({ type: "error", reason: result.reason } satisfies DeliveryReply);
+      return null;
+    }
+    if (result.type === "diverged") {
+      const { id, session, after: logged } = open;
+      const diverged = result.position;
+      void connection.send(
+        { type: "opened", id, session, logged, diverged } satisfies DeliveryReply,
+      );
+      return null;
+    }
+    this.#links.set(link, connection);
+    this.#opened(connection, open, result);
+    let why: LinkCloseReason | null = null;
+    using idleTimeout = open.alive ? new IdleTimeout(connection, this.#silentMs) : null;
+    try {
+      why = await this.#deliverAll(link, connection, idleTimeout);
+    } finally {
+      this.#links.delete(link);
+      this.#participant.linkClosed(link, why);
+    }
+    // Another connection may have replaced this one.
+    if (!this.isConnected) {
+      const reason = idleTimeout?.hasExpired
+        ? `silent for ${this.#silentMs / 1000} s`
+        : connection.closeReason;
+      this.#events.onDisconnected(reason ?? "closed");
+    }
+    this.#events.onLinkClosed(why);
+    return why;
+  }
+
+  #opened(
+    connection: TcpConnection,
+    { id, session, alive }: Open,
+    { logged, update, replaces }: OpenResult & { readonly type: "opened" },
+  ): void {
+    this.#events.onUpdate(update);
+    if (replaces !== null) this.#links.get(replaces)?.close();
+    const { logged: last, at } = this.#log.state;
+    const process = ownIdentity();
+    const opened: DeliveryReply = {
+      type: "opened",
+      id,
+      session,
+      logged,
+      ...(process === null ? {} : { process }),
+      ...(last === logged && at !== undefined ? { at } : {}),
+      ...(alive ? { watches: true } : {}),
+    };
+    void connection.send(opened);
+    this.#schedule();
+    if (this.#links.size === 1) this.#events.onConnected();
+  }
+
+  /** Logs messages until the connection closes. Returns the coordinator's reason. */
+  async #deliverAll(
+    link: number,
+    connection: TcpConnection,
+    idleTimeout: IdleTimeout | null,
+  ): Promise<LinkCloseReason | null> {
+    for (;;) {
+      const message = await receive(connection);
+      if (message === null) return null;
+      idleTimeout?.reset();
+      if (message.type === "alive") continue;
+      if (message.type === "close") return message.why;
+      const fresh = message.type === "open"
+        ? null
+        : this.#participant.deliver(link, message.messages);
+      if (fresh === null) {
+        await connection.reject("it sent an unexpected message");
+        return null;
+      }
+      if (fresh.length > 0) this.#log.append(fresh);
+    }
+  }
+
+  #acknowledge(): void {
+    const acknowledgement = this.#participant.acknowledgement(performance.now());
+    if (acknowledgement === null) return;
+    const { link, seq } = acknowledgement;
+    void this.#links.get(link)?.send({ type: "logged", seq } satisfies DeliveryReply);
+  }
+
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    const { deadline } = this.#participant;
+    if (deadline === Infinity) return;
+    this.#timer = setTimeout(() => {
+      this.#acknowledge();
+      this.#schedule();
+    }, Math.max(0, deadline - performance.now()));
+  }
+}
+
+/** Receives a connection's first message. Returns null unless it is `open`. */
+export async function receiveOpen(connection: TcpConnection): Promise<Open | null> {
+  const message = await receive(connection);
+  if (message === null || message.type === "open") return message;
+  await connection.reject("the first message wasn't open");
+  return null;
+}
+
+/** Returns the next message, or null if the connection has closed or the message is invalid. */
+async function receive(connection: TcpConnection): Promise<DeliveryMessage | null> {
+  const body = await connection.receiveBody();
+  if (body === undefined) return null;
+  const messages = readDeliver(body);
+  if (messages !== null) return { type: "deliver", messages };
+  const message = connection.decode(body);
+  if (message === undefined) return null;
+  try {
+    return decodeDeliveryMessage(message);
+  } catch (error) {
+    const { message: reason } = error as Error;
+    void connection.send({ type: "error", reason } satisfies DeliveryReply);
+    await connection.reject(reason);
+    return null;
+  }
+}
+
+/**
+ * Closes a connection that has been idle for too long. The kernel would need minutes to notice that
+ * the other machine is gone.
+ */
+class IdleTimeout implements Disposable {
+  readonly #connection: TcpConnection;
+  readonly #maxMs: Millis;
+  readonly #timer = new WakeUpTimer(() => this.#check());
+  #since = performance.now();
+  hasExpired = false;
+
+  constructor(connection: TcpConnection, maxMs: Millis) {
+    this.#connection = connection;
+    this.#maxMs = maxMs;
+    this.#check();
+  }
+
+  /** Restarts the timeout. */
+  reset(): void {
+    this.#since = performance.now();
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer.stop();
+  }
+
+  #check(): void {
+    const now = performance.now();
+    this.hasExpired = now - this.#since >= this.#maxMs;
+    if (this.hasExpired) this.#connection.close();
+    else this.#timer.set(this.#since + this.#maxMs, now);
+  }
+}

@@ -1,0 +1,378 @@
+/**
+ * How messages reach a participant: at its port, or over an outbound connection.
+ *
+ * While the participant is online but has no delivery connection, this module polls the
+ * coordinator's status to find the cause. It then listens at the machine's new address, falls back
+ * to an outbound connection, or warns the user.
+ */
+
+import { addAbortListener } from "node:events";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { pause } from "../../os/pause.ts";
+import { isIP, resolveAll } from "../../net/resolve.ts";
+import {
+  type Address,
+  advertisedAddress,
+  formatAddress,
+  isUnspecified,
+} from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { LogUpdate } from "../../persistent/protocol/log_state.ts";
+import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
+import { outboundAddress } from "../../persistent/protocol/outbound_address.ts";
+import type { Participant } from "../../persistent/protocol/participant.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
+import { newRequestId } from "../../persistent/host/coordinator_client.ts";
+import { DeliveryPort } from "./delivery_port.ts";
+import { DeliveryReceiver } from "./delivery_receiver.ts";
+import { OutboundConnection } from "./outbound_connection.ts";
+import type { ParticipantLog } from "./participant_log.ts";
+import type { ParticipantHostOptions } from "./participant_options.ts";
+import type { ParticipantRequests } from "./participant_requests.ts";
+
+/**
+ * How long the coordinator has to connect after `join`: a few round trips, even between continents.
+ * An unnecessary fallback is harmless.
+ */
+const JOIN_GRACE_MS: Millis = 1000;
+
+/**
+ * The delay before the first poll after a lost connection. It is longer than a change of leader, so
+ * that the members of a large group don't all poll the new leader simultaneously.
+ */
+const RECONNECT_GRACE_MS: Millis = 3000;
+
+/** The coordinator retries connecting at least this often. */
+const RETRY_MS: Millis = 2000;
+
+/** The default polling interval, and the minimum time before the user is warned. */
+const POLL_INTERVAL_MS: Millis = 5000;
+
+const NEEDS_PORT = "The coordinator runs an earlier version, which delivers only to an open port";
+
+export interface RouteContext {
+  readonly options: ParticipantHostOptions;
+  readonly participant: Participant;
+  readonly log: ParticipantLog;
+  readonly requests: ParticipantRequests;
+  /** Requests the coordinator's status, and applies its view of this member. */
+  refreshStatus(): Promise<CoordinatorStatus | Error>;
+  /** The update must be written to the log before the messages that follow. */
+  onUpdate(update: LogUpdate): void;
+  /** Called when the participant's state may have changed. */
+  onStateChange(why: LinkCloseReason | null): Promise<void>;
+}
+
+type Diagnosis = "unanswered" | "blocked" | "move refused";
+
+/** A period in which the participant is online but has no delivery connection. */
+class Outage {
+  readonly ended = new AbortController();
+  /** Resolves when the outage has ended, or when nothing more can be done about it. */
+  readonly diagnosed = Promise.withResolvers<void>();
+  /**
+   * How long the coordinator has been answering requests without connecting. Null if it isn't known
+   * to be answering.
+   */
+  blockedMs: Millis | null = null;
+  /** This member's address in the coordinator's latest status. */
+  #known: string | null = null;
+  readonly #reported = new Set<Diagnosis>();
+
+  /**
+   * Records that the coordinator has answered and delivers to `known`. Returns how long that
+   * address has been blocked, which is 0 for a new one.
+   */
+  answered(known: Address): Millis {
+    const address = formatAddress(known);
+    if (this.blockedMs === null || (this.#known ?? address) !== address) this.blockedMs = 0;
+    this.#known = address;
+    return this.blockedMs;
+  }
+
+  /** Returns true only the first time, so that each warning is shown once. */
+  isNew(diagnosis: Diagnosis): boolean {
+    if (this.#reported.has(diagnosis)) return false;
+    this.#reported.add(diagnosis);
+    return true;
+  }
+}
+
+/** The delivery route of a participant's current session. */
+export class DeliveryRoute {
+  readonly #context: RouteContext;
+  readonly #receiver: DeliveryReceiver;
+  readonly #port: DeliveryPort;
+  /** The session's address if it is outbound, otherwise null. */
+  #outboundAddress: Address | null = null;
+  #outbound: OutboundConnection | null = null;
+  /** The requested port, or 0 for any. */
+  #wantedPort = 0;
+  #mayFallBack = false;
+  #isOpen = false;
+  #hasConnected = false;
+  #hasReportedFallback = false;
+  #outage: Outage | null = null;
+  #closing: Promise<unknown> | undefined;
+
+  /** The route starts out closed. */
+  constructor(context: RouteContext) {
+    const { options, participant, log } = context;
+    this.#context = context;
+    this.#receiver = new DeliveryReceiver(participant, log, {
+      onConnected: () => {
+        this.#hasConnected = true;
+        this.update();
+        options.onEvent({ type: "connected" });
+      },
+      onUpdate: context.onUpdate,
+      onDisconnected: (reason) => {
+        this.update();
+        if (participant.state === "online") options.onEvent({ type: "unconnected", reason });
+      },
+      // Not awaited: closing the route waits for this connection.
+      onLinkClosed: (why) => void context.onStateChange(why),
+    }, options.silentMs);
+    this.#port = new DeliveryPort(this.#receiver, options.authenticator);
+  }
+
+  /** The listening address, or null if no port is open. */
+  get address(): Address | null {
+    return this.#port.address;
+  }
+
+  /** Whether messages arrive over a connection that this side opens. */
+  get isOutbound(): boolean {
+    return this.#outboundAddress !== null;
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** Whether a delivery connection is open. */
+  get isConnected(): boolean {
+    return this.#receiver.isConnected;
+  }
+
+  /**
+   * Prepares for a session, and returns the address to give to the coordinator.
+   *
+   * @param port Overrides the port in the options.
+   * @param mayFallBack Whether to use an outbound connection if the coordinator can't reach the
+   * port.
+   * @throws {Error} with a one-line message if there is no way to receive messages.
+   */
+  async open(port: number | undefined, mayFallBack: boolean): Promise<Address> {
+    const { options: { listen, noListen }, requests } = this.#context;
+    this.#mayFallBack = mayFallBack;
+    this.#hasConnected = false;
+    this.#wantedPort = port ?? listen?.port ?? 0;
+    if (noListen) {
+      if (port !== undefined) throw new Error("A port can't be used with --no-listen");
+      if (!(await requests.awaitStatus()).acceptsReceive) throw new Error(NEEDS_PORT);
+      this.#switchToOutbound();
+    } else {
+      await this.#listen(listen?.host ?? await requests.localHost());
+    }
+    this.#isOpen = true;
+    return this.#ownAddress;
+  }
+
+  /** Reacts to a change of the participant's state or connection. */
+  update(): void {
+    if (this.#isOpen && this.#context.participant.state === "online" && !this.isConnected) {
+      this.#connectOutbound();
+      if (this.#outage === null) void this.#diagnose(this.#outage = new Outage());
+      return;
+    }
+    this.#outage?.ended.abort();
+    this.#outage?.diagnosed.resolve();
+    this.#outage = null;
+  }
+
+  /** Resolves when the route is connected or closed, when it can only keep waiting, or on abort. */
+  async established(signal: AbortSignal): Promise<void> {
+    const diagnosed = this.#outage?.diagnosed;
+    using _abort = addAbortListener(signal, () => diagnosed?.resolve());
+    await diagnosed?.promise;
+  }
+
+  /** Acknowledges the messages up to `seq`, which are now on disk. */
+  logged(seq: number): void {
+    this.#receiver.logged(seq);
+  }
+
+  /** Closes the port and all connections. */
+  async close(): Promise<void> {
+    this.#isOpen = false;
+    this.update();
+    this.#receiver.stop(); // Stop before awaiting, because the route may be reopened in the meantime.
+    await Promise.all([this.#port.close(), this.#closeOutbound()]);
+  }
+
+  // --- port and outbound connection
+
+  /** The address to which the coordinator should deliver. */
+  get #ownAddress(): Address {
+    const { advertise } = this.#context.options;
+    return this.#outboundAddress ?? advertisedAddress(this.#port.address!, advertise);
+  }
+
+  /** Returns false if the port is no longer wanted once it is open. */
+  async #listen(host: string, isWanted?: () => boolean): Promise<boolean> {
+    const address = await this.#port.listen({ host, port: this.#wantedPort }, isWanted);
+    if (address === null) return false;
+    void this.#closeOutbound();
+    this.#context.options.onEvent({ type: "listening", address });
+    return true;
+  }
+
+  #switchToOutbound(): void {
+    this.#outboundAddress = outboundAddress(crypto.randomUUID().slice(-12)); // 48 random bits.
+    void this.#port.close();
+    this.#context.options.onEvent({ type: "outbound" });
+  }
+
+  #connectOutbound(): void {
+    if (!this.isOutbound || this.#outbound !== null) return;
+    const { options: { id, authenticator }, participant, requests } = this.#context;
+    const receive = { type: "receive", id, session: participant.session! } as const;
+    this.#outbound = new OutboundConnection(
+      receive,
+      this.#receiver,
+      requests.selector,
+      authenticator,
+    );
+  }
+
+  async #closeOutbound(): Promise<void> {
+    if (this.#outbound !== null) this.#closing = this.#outbound.close();
+    this.#outbound = this.#outboundAddress = null;
+    await this.#closing;
+  }
+
+  // --- diagnosing an outage
+
+  async #diagnose(outage: Outage): Promise<void> {
+    const { signal } = outage.ended;
+    const { unconnectedMs = POLL_INTERVAL_MS } = this.#context.options;
+    // A coordinator that has just granted the session is known to answer. A restarting coordinator
+    // answers before it connects, so after a lost connection it takes two answers to blame the
+    // port.
+    outage.blockedMs = this.#hasConnected ? null : 0;
+    const firstMs = this.#hasConnected
+      ? RECONNECT_GRACE_MS
+      : this.#mayFallBack
+      ? JOIN_GRACE_MS
+      : POLL_INTERVAL_MS;
+    for (let waitMs = firstMs, round = 1; !signal.aborted; round++) {
+      await pause(Math.min(waitMs, unconnectedMs), signal);
+      if (signal.aborted) return;
+      if (outage.blockedMs !== null) outage.blockedMs += waitMs;
+      await this.#poll(outage);
+      if (!this.isOutbound || round > 1) outage.diagnosed.resolve();
+      const isSuspected = round === 1 && outage.blockedMs === 0 && this.#mayFallBack;
+      waitMs = isSuspected ? RETRY_MS : POLL_INTERVAL_MS;
+    }
+  }
+
+  async #poll(outage: Outage): Promise<void> {
+    const { options, participant } = this.#context;
+    const { changes } = participant;
+    const isWaiting = () =>
+      participant.state === "online" && participant.changes === changes &&
+      !outage.ended.signal.aborted;
+    const status = await this.#context.refreshStatus();
+    if (!isWaiting()) return;
+    if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
+    const known = status.members.find(({ id }) => id === options.id)?.address;
+    if (known === undefined) return; // A command was in progress, so the status wasn't applied.
+    const blockedMs = outage.answered(known);
+    const hasMoved = status.acceptsMove === true && await this.#rebind(status, isWaiting);
+    if (!isWaiting()) return;
+    const isFallback = !hasMoved && blockedMs > 0 && this.#mayFallBack &&
+      !this.isOutbound && status.acceptsReceive === true;
+    if (isFallback) this.#fallBack(known);
+    if (hasMoved || isFallback) outage.blockedMs = null;
+    if (status.acceptsMove) await this.#announceAddress(outage, known);
+    this.update();
+    if (isWaiting() && (outage.blockedMs ?? 0) >= POLL_INTERVAL_MS) {
+      this.#reportBlocked(outage, known, status);
+    }
+  }
+
+  #fallBack(known: Address): void {
+    this.#switchToOutbound();
+    if (this.#hasReportedFallback) return;
+    this.#hasReportedFallback = true;
+    this.#warn(
+      `the coordinator can't connect to ${formatAddress(known)}, probably because of NAT or a ` +
+        "firewall, so messages come over an outbound connection instead; nothing is lost",
+    );
+  }
+
+  /**
+   * Opens a new port if this machine's address has changed, or if an older coordinator has taken
+   * over an outbound session. Returns whether it did.
+   */
+  async #rebind(status: CoordinatorStatus, isWaiting: () => boolean): Promise<boolean> {
+    const { options: { listen, noListen }, requests } = this.#context;
+    const isUnaffected = this.isOutbound
+      ? noListen || status.acceptsReceive
+      : listen !== undefined && isIP(listen.host) !== 0;
+    if (isUnaffected) return false;
+    const host = listen?.host ?? await requests.localHostOnce();
+    if (host === null) return false;
+    try {
+      const hosts = await resolveAll(host);
+      if (!isWaiting() || hosts.includes(this.#port.address?.host ?? "")) return false;
+      return await this.#listen(host, isWaiting);
+    } catch (error) {
+      this.#warn(`${(error as Error).message}; trying again`);
+      return false;
+    }
+  }
+
+  /** Sends the delivery address to the coordinator, unless it already has it. */
+  async #announceAddress(outage: Outage, known: Address): Promise<void> {
+    const { participant, requests } = this.#context;
+    const { changes } = participant;
+    const own = this.#ownAddress;
+    // For an unspecified host, the coordinator uses the request's source address.
+    const address = isUnspecified(own.host) && isOwnHost(known.host) ? known : own;
+    const request = participant.move(address, known, newRequestId());
+    const reply = request === null ? null : await requests.sendOnce(request);
+    if (reply?.type !== "error") return;
+    if (reply.standing !== undefined) {
+      participant.applyStatus(reply.standing, changes);
+      await this.#context.onStateChange(null);
+    } else if (outage.isNew("move refused")) {
+      this.#warn(`the coordinator refuses the new address (${reply.reason}); trying again`);
+    }
+  }
+
+  #reportUnanswered(outage: Outage, reason: string): void {
+    outage.blockedMs = null;
+    if (outage.isNew("unanswered")) this.#context.options.onEvent({ type: "unanswered", reason });
+  }
+
+  /** Warns that no messages arrive although the coordinator answers. */
+  #reportBlocked(outage: Outage, known: Address, { acceptsReceive }: CoordinatorStatus): void {
+    if (!outage.isNew("blocked")) return;
+    if (this.isOutbound) {
+      const cause = acceptsReceive ? this.#outbound?.failure ?? "no answer yet" : NEEDS_PORT;
+      return this.#warn(`the outbound connection fails, so no messages come: ${cause}`);
+    }
+    const advice = acceptsReceive ? "disconnect and use join, which needs no open port; or " : "";
+    this.#warn(
+      `the coordinator can't connect to ${formatAddress(known)}, so no messages come: ${advice}` +
+        "open a TCP port to this machine, and name it with --listen, or behind NAT with " +
+        "--advertise too",
+    );
+  }
+
+  #warn(reason: string): void {
+    this.#context.options.onEvent({ type: "warning", reason });
+  }
+}

@@ -1,0 +1,286 @@
+/**
+ * The file of a participant's log. It always follows the log's path, like `tail -F`.
+ *
+ * Other programs, such as `logrotate`, may move, delete or truncate the file at any time, so each
+ * write is followed by a check. If another file is at the path or the file has shrunk, the write is
+ * undone and repeated in the current file, after a marker that records where this part of the log
+ * starts. The log can also rotate itself (`log_rotation.ts`).
+ */
+
+import { fileReason } from "../../os/files.ts";
+import { TransientError } from "../../os/transient_error.ts";
+import type { MemberId } from "../../persistent/protocol/messages.ts";
+import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
+import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_rotation.ts";
+import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { formatMarkerLine } from "./log_markers.ts";
+import { type LogTail, readLogTail } from "./participant_log_line.ts";
+
+/** How many times in a row the file may be replaced during one write. */
+const MAX_REPLACEMENTS = 5;
+
+/** How long to wait before retrying a failed rotation. */
+const ROTATION_RETRY_MS = 60_000;
+
+const encoder = new TextEncoder();
+
+/** Another process is using the log. */
+class LockedError extends TransientError {
+  /** The current end of the log. */
+  readonly tail: LogTail;
+
+  constructor(message: string, tail: LogTail) {
+    super(message);
+    this.tail = tail;
+  }
+}
+
+/** A log file with an exclusive lock. */
+export class LogFile {
+  readonly #path: string;
+  readonly #id: MemberId;
+  readonly #rotation: Rotation | undefined;
+  /** Null after the file was replaced, until the new one can be used. */
+  #file: Deno.FsFile | null = null;
+  /** The number of bytes on disk. */
+  #length = 0;
+  /** The time of the last write, in milliseconds since the epoch. */
+  #writtenAt = 0;
+  /** The permissions for a replacement file. */
+  #mode: number | null = null;
+  /** The error message if another process held the lock when the file was opened. */
+  #lockError: string | null = null;
+  /** When rotation last failed, or null if the last rotation succeeded. */
+  #failedAt: number | null = null;
+  /** Called when rotation fails, once until it succeeds again. */
+  onRotationFailed: (reason: string) => void = () => {};
+
+  /**
+   * Opens or creates a member's log. If another process holds the lock, the log can be claimed
+   * later.
+   *
+   * @param beforeRepair Runs once the log is locked and found usable. If it throws, the log is
+   * unchanged.
+   * @throws {Error} with a one-line message that names the file, if it isn't writable or isn't this
+   * member's log.
+   */
+  static async open(
+    path: string,
+    id: MemberId,
+    rotation?: Rotation,
+    beforeRepair?: () => Promise<void>,
+  ) {
+    const file = new LogFile(path, id, rotation);
+    try {
+      return { file, ...await file.#openAndLock(beforeRepair) };
+    } catch (error) {
+      if (!(error instanceof LockedError)) throw error;
+      file.#lockError = error.message;
+      return { file, size: error.tail.length, tail: error.tail };
+    }
+  }
+
+  private constructor(path: string, id: MemberId, rotation: Rotation | undefined) {
+    this.#path = path;
+    this.#id = id;
+    this.#rotation = rotation;
+  }
+
+  /** The error message if another process holds the lock, otherwise null. */
+  get lockError(): string | null {
+    return this.#lockError;
+  }
+
+  /**
+   * Acquires the lock after the other process has exited, and returns the log's current state.
+   *
+   * @throws {Error} with a one-line message that names the file.
+   */
+  async claim(): Promise<LogState> {
+    const { tail } = await this.#openAndLock();
+    this.#lockError = null;
+    return tail.state;
+  }
+
+  /**
+   * Appends lines and syncs them.
+   *
+   * @param before The log's state before these lines.
+   * @throws {Error} with a one-line message that names the file. Nothing is appended then.
+   */
+  async append(lines: Uint8Array, before: LogState): Promise<void> {
+    if (this.#isRotationDue(lines.length) && await this.#rotate(lines, before)) return;
+    for (let i = 0; i < MAX_REPLACEMENTS; i++) {
+      const header = this.#file === null ? await this.#reopen(before) : "";
+      const bytes = header === "" ? lines : concatBytes(encoder.encode(header), lines);
+      if (await this.#write(bytes)) return;
+    }
+    throw new Error(`Cannot write ${this.#path}: other programs keep replacing it`);
+  }
+
+  close(): void {
+    this.#file?.close();
+    this.#file = null;
+  }
+
+  /** Returns false if the file has been replaced or truncated. */
+  async #write(bytes: Uint8Array): Promise<boolean> {
+    const file = this.#file!;
+    let written = 0;
+    try {
+      // Only the sync runs on another thread, because the handoff costs more than any other step.
+      while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
+      await file.syncData();
+      const info = file.statSync();
+      if (info.size >= this.#length + written && isAtPath(info, this.#path)) {
+        this.#length = info.size;
+        this.#writtenAt = Date.now();
+        return true;
+      }
+    } catch (error) {
+      await undo(file, written);
+      throw cannotWrite(this.#path, error);
+    }
+    await undo(file, written);
+    this.close();
+    return false;
+  }
+
+  #isRotationDue(moreBytes: number): boolean {
+    if (this.#rotation === undefined || this.#file === null) return false;
+    if (this.#failedAt !== null && performance.now() - this.#failedAt < ROTATION_RETRY_MS) {
+      return false;
+    }
+    const file = { length: this.#length, writtenAt: this.#writtenAt };
+    return isRotationDue(this.#rotation, file, moreBytes, Date.now());
+  }
+
+  /** Starts a new file with these lines. Returns false if they still have to be written. */
+  async #rotate(lines: Uint8Array, before: LogState): Promise<boolean> {
+    const bytes = concatBytes(encoder.encode(this.#header(before)), lines);
+    try {
+      const info = await this.#file!.stat();
+      // Another program may just have rotated it.
+      if (info.size < this.#length || !isAtPath(info, this.#path)) return false;
+      const file = await rotate(this.#path, { mode: info.mode, writtenAt: this.#writtenAt }, bytes);
+      this.close();
+      this.#file = file;
+    } catch (error) {
+      if (this.#failedAt === null) {
+        this.onRotationFailed(`Cannot rotate ${this.#path}: ${fileReason(error)}`);
+      }
+      this.#failedAt = performance.now();
+      return false;
+    }
+    this.#length = bytes.length;
+    this.#writtenAt = Date.now();
+    this.#failedAt = null;
+    return true;
+  }
+
+  async #openAndLock(
+    beforeRepair?: () => Promise<void>,
+  ): Promise<{ readonly size: number; readonly tail: LogTail }> {
+    const { file, info, tail } = await openAndLock(this.#path, this.#id, this.#mode, beforeRepair);
+    this.#file = file;
+    this.#length = tail.length;
+    this.#writtenAt = info.mtime?.getTime() ?? Date.now();
+    this.#mode ??= info.mode;
+    return { size: info.size, tail };
+  }
+
+  /** Opens the file that is now at the path. Returns the header that must be written first. */
+  async #reopen(before: LogState): Promise<string> {
+    const { state } = (await this.#openAndLock()).tail;
+    const header = this.#header(before);
+    return header === this.#header(state) ? "" : header;
+  }
+
+  /** Returns the markers that start a new file of the log. */
+  #header(state: LogState): string {
+    return headerMarkers(state, this.#id).map(formatMarkerLine).join("");
+  }
+}
+
+/** Removes the bytes just written, so that the next write starts on a new line. */
+async function undo(file: Deno.FsFile, bytes: number): Promise<void> {
+  try {
+    const { size } = await file.stat();
+    if (bytes > 0) await file.truncate(Math.max(0, size - bytes));
+  } catch {
+    // The caller reports the original error.
+  }
+}
+
+/**
+ * Opens and locks a file, and reads its tail.
+ *
+ * @throws {Error} naming the file, if it can't be used.
+ */
+async function openAndLock(
+  path: string,
+  id: MemberId,
+  mode: number | null,
+  beforeRepair?: () => Promise<void>,
+) {
+  for (let attempt = 1;; attempt++) {
+    const file = await openFile(path, mode);
+    try {
+      const { info, tail } = await examine(file, path, id);
+      // The previous owner may have rotated the file, and so released its lock, since it was opened
+      // here.
+      if (attempt === MAX_REPLACEMENTS || isAtPath(info, path)) {
+        await beforeRepair?.();
+        await undoRotation(path, info);
+        // Truncate only if necessary, because the modification time determines the file's day.
+        if (tail.length < info.size) await file.truncate(tail.length);
+        if (info.size === 0) {
+          await syncParentFolder(path).catch((error) => Promise.reject(cannotWrite(path, error)));
+        }
+        return { file, info, tail };
+      }
+    } catch (error) {
+      file.close();
+      throw error;
+    }
+    file.close();
+  }
+}
+
+async function openFile(path: string, mode: number | null): Promise<Deno.FsFile> {
+  try {
+    const options = { read: true, append: true, create: true };
+    return await Deno.open(path, mode === null ? options : { ...options, mode: mode & 0o777 });
+  } catch (error) {
+    throw cannotWrite(path, error);
+  }
+}
+
+function cannotWrite(path: string, cause: unknown): Error {
+  return new Error(`Cannot write ${path}: ${fileReason(cause)}`, { cause });
+}
+
+async function examine(file: Deno.FsFile, path: string, id: MemberId) {
+  const refuse = (reason: string, options?: ErrorOptions) =>
+    new Error(`Cannot use ${path}: ${reason}`, options);
+  if (!(await file.stat()).isFile) throw refuse("it is not a regular file");
+  const isFree = await file.tryLock(true);
+  const info = await file.stat();
+  const tail: LogTail = await readLogTail(file, info.size).catch((error) => {
+    throw refuse(error instanceof SyntaxError ? error.message : fileReason(error), {
+      cause: error,
+    });
+  });
+  if (tail.id !== null && tail.id !== id) {
+    throw refuse(`it is the log of ${tail.id}, not of ${id}`);
+  }
+  if (isFree) return { info, tail };
+  throw new LockedError(refuse("another process is using it").message, tail);
+}
+
+function concatBytes(one: Uint8Array, other: Uint8Array): Uint8Array {
+  const both = new Uint8Array(one.length + other.length);
+  both.set(one);
+  both.set(other, one.length);
+  return both;
+}

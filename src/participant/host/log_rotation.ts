@@ -1,0 +1,117 @@
+/**
+ * Rotates a participant's log, and lists its rotated parts.
+ *
+ * A part is named after the log, the day of its last write (UTC), and a counter within that day:
+ * `a.log.2026-11-21.000001`. The names sort chronologically.
+ *
+ * The log's path always refers to a file that records where to resume. The full file first gets a
+ * hard link with the part's name, and then a new file, complete and synced, is renamed over the
+ * log's path. A crash in between leaves one file with both names, and the next start removes the
+ * second.
+ */
+
+import { directoryPrefix, isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+
+/** When to start a new file: before the log would exceed this many bytes, or on a new day. */
+export type Rotation = number | "daily";
+
+const SUFFIX = /^\.(\d{4}-\d\d-\d\d)\.(\d{6})$/;
+
+/** Whether a file must be rotated before `extraDatagramBytes` are appended. */
+export function isRotationDue(
+  rotation: Rotation,
+  { length, writtenAt }: { readonly length: number; readonly writtenAt: number },
+  moreBytes: number,
+  now: number,
+): boolean {
+  if (length === 0) return false;
+  return rotation === "daily" ? utcDay(writtenAt) !== utcDay(now) : length + moreBytes > rotation;
+}
+
+/** Returns the paths of a log's rotated parts, oldest first. */
+export async function listParts(log: string): Promise<string[]> {
+  const path = await resolveLink(log);
+  const folder = directoryPrefix(path);
+  const parts: string[] = [];
+  for await (const { name } of Deno.readDir(folder || ".")) {
+    const part = folder + name;
+    if (part.startsWith(path) && SUFFIX.test(part.slice(path.length))) parts.push(part);
+  }
+  return parts.sort();
+}
+
+/**
+ * Turns a log's file into its latest part and creates a new file, which it returns open and locked.
+ *
+ * @param bytes The initial contents of the new file.
+ * @throws {Error} from Deno. The bytes are then in no file.
+ */
+export async function rotate(
+  log: string,
+  { mode, writtenAt }: { readonly mode: number | null; readonly writtenAt: number },
+  bytes: Uint8Array,
+): Promise<Deno.FsFile> {
+  const path = await resolveLink(log);
+  const part = path + nextSuffix((await listParts(path)).at(-1)?.slice(path.length), writtenAt);
+  const tempPath = tempPathFor(path);
+  await Deno.link(path, part);
+  let file: Deno.FsFile | undefined;
+  try {
+    await syncParentFolder(path);
+    const options = { read: true, append: true, createNew: true, mode: (mode ?? 0o666) & 0o777 };
+    file = await Deno.open(tempPath, options);
+    await file.tryLock(true);
+    for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+    await file.syncData();
+    await Deno.rename(tempPath, path);
+  } catch (error) {
+    file?.close();
+    // If this fails, the next start removes them.
+    for (const leftover of [tempPath, part]) await Deno.remove(leftover).catch(() => {});
+    throw error;
+  }
+  try {
+    await syncParentFolder(path);
+  } catch (error) {
+    // The caller writes the bytes again, and syncs the folder when it opens an empty log.
+    await file.truncate(0).finally(() => file.close());
+    throw error;
+  }
+  return file;
+}
+
+/** Undoes a rotation that a crash interrupted. The caller must hold the log's lock. */
+export async function undoRotation(log: string, own: Deno.FileInfo): Promise<void> {
+  if (own.nlink === 1) return;
+  // Nothing can have been rotated in a folder that can't be listed.
+  for (const part of await listParts(log).catch(() => [])) {
+    if (!isAtPath(own, part)) continue;
+    await Deno.remove(tempPathFor(await resolveLink(log))).catch(() => {}); // It may not have been created yet.
+    await Deno.remove(part);
+  }
+}
+
+/** Returns a suffix that sorts after the latest one, even if the clock was set back. */
+function nextSuffix(latest: string | undefined, writtenAt: number): string {
+  const [, latestDay = "", number = "0"] = SUFFIX.exec(latest ?? "") ?? [];
+  const day = utcDay(writtenAt);
+  if (day > latestDay) return `.${day}.000001`;
+  if (number === "999999") return `.${utcDay(Date.parse(latestDay) + DAY_MS)}.000001`;
+  return `.${latestDay}.${String(Number(number) + 1).padStart(6, "0")}`;
+}
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+function utcDay(time: number): string {
+  return new Date(time).toISOString().slice(0, 10);
+}
+
+function tempPathFor(path: string): string {
+  return `${path}.rotating`;
+}
+
+/** If the log's path is a symbolic link, the parts are stored next to its target. */
+async function resolveLink(path: string): Promise<string> {
+  const info = await Deno.lstat(path).catch(() => null);
+  return info?.isSymlink ? await Deno.realPath(path) : path;
+}

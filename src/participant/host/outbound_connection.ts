@@ -1,0 +1,128 @@
+/**
+ * The delivery connection of a participant that has no reachable port. The participant connects to
+ * a coordinator, and reconnects whenever the connection closes.
+ */
+
+import { addAbortListener } from "node:events";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { pause } from "../../os/pause.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
+import {
+  decodeCoordinatorReply,
+  decodeDeliveryMessage,
+  type Open,
+  type Receive,
+} from "../../persistent/wire/persistent_messages.ts";
+import {
+  type CoordinatorSelector,
+  NoAnswer,
+  ProtocolMismatch,
+} from "../../persistent/host/coordinator_selector.ts";
+import type { DeliveryReceiver } from "./delivery_receiver.ts";
+
+/**
+ * The timeout for a single coordinator; with several it is shorter. A coordinator sends a heartbeat
+ * every second. The timeout is shorter than for an inbound connection, because only this side can
+ * replace a dead one.
+ */
+const TIMEOUT_MS: Millis = 5000;
+
+/** A connection that has lasted this long resets the backoff. */
+const STABLE_MS: Millis = 1000;
+
+/** Keeps a delivery connection open for one session. */
+export class OutboundConnection {
+  readonly #receive: Receive;
+  readonly #receiver: DeliveryReceiver;
+  readonly #selector: CoordinatorSelector;
+  readonly #authenticator: Authenticator | undefined;
+  readonly #stopping = new AbortController();
+  readonly #running: Promise<void>;
+  #failure: string | null = null;
+
+  /** Starts connecting. */
+  constructor(
+    receive: Receive,
+    receiver: DeliveryReceiver,
+    selector: CoordinatorSelector,
+    authenticator: Authenticator | undefined,
+  ) {
+    this.#receive = receive;
+    this.#receiver = receiver;
+    this.#selector = selector;
+    this.#authenticator = authenticator;
+    this.#running = this.#run();
+  }
+
+  /** Why the last attempt failed, or null if it succeeded. */
+  get failure(): string | null {
+    return this.#failure;
+  }
+
+  /** Closes the connection and stops reconnecting. */
+  async close(): Promise<void> {
+    this.#stopping.abort();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    const backoff = new ReconnectBackoff();
+    while (!signal.aborted) {
+      if (await this.#connectToAny() >= STABLE_MS) backoff.reset();
+      // The jitter spreads out the members that lost their coordinator at the same time.
+      await pause(backoff.after(0) * (1 + Math.random()) / 2, signal);
+    }
+  }
+
+  /** Tries each coordinator until one delivers. Returns how long that connection lasted. */
+  async #connectToAny(): Promise<Millis> {
+    for (const address of this.#selector.candidates) {
+      try {
+        return await this.#receiveFrom(address);
+      } catch (error) {
+        if (this.#stopping.signal.aborted) break;
+        this.#failure = (error as Error).message;
+        this.#selector.markFailed(address);
+      }
+    }
+    return 0;
+  }
+
+  async #receiveFrom(address: Address): Promise<Millis> {
+    const { signal } = this.#stopping;
+    const timeoutMs = Math.min(TIMEOUT_MS, this.#selector.attemptTimeoutMs(Infinity));
+    using connection = await connectTcp("coordinator", address, {
+      timeoutMs,
+      deadlineMs: timeoutMs,
+      isServer: true,
+      authenticator: this.#authenticator,
+      signal,
+    });
+    using _stop = addAbortListener(signal, () => connection.close());
+    void connection.send(this.#receive);
+    const open = await awaitOpen(connection, address);
+    this.#failure = null;
+    const openedAt = performance.now();
+    const why = await this.#receiver.serve(connection, open);
+    await connection.finish();
+    // Try another coordinator next, because a suspended one still accepts connections.
+    if (why === null && !signal.aborted) this.#selector.markFailed(address);
+    return performance.now() - openedAt;
+  }
+}
+
+/** @throws {Error} with a one-line message if the reply to `receive` isn't `open`. */
+async function awaitOpen(connection: TcpConnection, address: Address): Promise<Open> {
+  const message = await connection.receive();
+  if (message === undefined) throw new NoAnswer(address, connection.closeReason ?? "no answer");
+  const isRefusal = (message as { type?: unknown } | null)?.type === "error";
+  const reply = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);
+  if (reply.type === "open") return reply;
+  if (reply.type === "error") throw new Error(reply.reason);
+  throw new ProtocolMismatch(address, "its first message wasn't open");
+}

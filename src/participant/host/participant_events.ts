@@ -1,0 +1,72 @@
+/** The events, command outcomes and status that a participant reports. */
+
+import type { LinkCloseReason, MemberStatus, Message } from "../../persistent/protocol/messages.ts";
+import type { Gap } from "../../persistent/protocol/log_state.ts";
+import type { ParticipantState } from "../../persistent/protocol/participant_states.ts";
+import type { Address } from "../../base/address.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
+
+export type ParticipantEvent =
+  | { readonly type: "gap"; readonly gap: Gap }
+  /** The delivery port is open. */
+  | { readonly type: "listening"; readonly address: Address }
+  /** The participant has no port, and receives messages over a connection that it opens. */
+  | { readonly type: "outbound" }
+  /** A message is in the log and on disk. */
+  | { readonly type: "message"; readonly message: Message }
+  /** A queued message has been stored as `seq`, and `waiting` messages remain in the queue. */
+  | {
+    readonly type: "sent";
+    readonly seq: number;
+    readonly payload: Uint8Array;
+    readonly waiting: number;
+  }
+  /** A delivery connection has opened. */
+  | { readonly type: "connected" }
+  /** The delivery connection has closed. It is reopened when possible. */
+  | { readonly type: "unconnected"; readonly reason: string }
+  /** There is no delivery connection, and no coordinator answers requests either. */
+  | { readonly type: "unanswered"; readonly reason: string }
+  /** The state has changed without a command. */
+  | {
+    readonly type: "changed";
+    readonly state: ParticipantState;
+    readonly why: LinkCloseReason | null;
+  }
+  | { readonly type: "warning"; readonly reason: string };
+
+/** Either the command succeeded and the coordinator has stored it, or the reason why not. */
+export type CommandOutcome =
+  | { readonly ok: true; readonly seq: number }
+  | {
+    readonly ok: false;
+    readonly reason: string;
+    /** The member's state according to the coordinator. */
+    readonly standing?: MemberStatus | undefined;
+  };
+
+/** The outcome of `msend`. If the message was queued, `waiting` is the queue's length. */
+export type MsendOutcome = CommandOutcome | { readonly ok: true; readonly waiting: number };
+
+export interface ParticipantStatus {
+  readonly state: ParticipantState;
+  /** The listening address, or null if no port is open. */
+  readonly address: Address | null;
+  /** Whether messages arrive over a connection that the participant opens. */
+  readonly outbound: boolean;
+  /** Whether a delivery connection is open. */
+  readonly connected: boolean;
+  /** The latest sequence number in the log. */
+  readonly logged: number;
+  /** The number of queued messages. */
+  readonly queued: number;
+  /** Null if the coordinator doesn't answer. */
+  readonly coordinator: CoordinatorStatus | null;
+  /** The reason, if a coordinator has reported that there is no leader. */
+  readonly cause?: string;
+}
+
+/** Returns `1 queued message` or `2 queued messages`. */
+export function describeQueued(count: number): string {
+  return `${count} queued ${count === 1 ? "message" : "messages"}`;
+}

@@ -1,0 +1,523 @@
+/**
+ * Runs the participant protocol with real sockets, a real clock and a log file.
+ *
+ * The host opens a delivery route before it registers or reconnects, writes incoming messages to
+ * the log, and acknowledges them once they are on disk. The route closes with the session. Messages
+ * multicast while offline wait in a queue, which is sent first when the participant is online
+ * again.
+ */
+
+import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
+import type {
+  LinkCloseReason,
+  MemberId,
+  Message,
+  Reply,
+} from "../../persistent/protocol/messages.ts";
+import { type Command, Participant } from "../../persistent/protocol/participant.ts";
+import type {
+  CommandName,
+  ParticipantState,
+} from "../../persistent/protocol/participant_states.ts";
+import { showsRestore } from "../../persistent/protocol/store_history.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Address } from "../../base/address.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
+import { NoLeader } from "../../persistent/host/coordinator_selector.ts";
+import { newRequestId } from "../../persistent/host/coordinator_client.ts";
+import { DeliveryRoute } from "./delivery_route.ts";
+import {
+  type CommandOutcome,
+  describeQueued,
+  type MsendOutcome,
+  type ParticipantEvent,
+  type ParticipantStatus,
+} from "./participant_events.ts";
+import { ParticipantLog } from "./participant_log.ts";
+import { pause } from "../../os/pause.ts";
+import type { ParticipantHostOptions } from "./participant_options.ts";
+import { ParticipantRequests } from "./participant_requests.ts";
+import { QueueFile } from "./queue_file.ts";
+import { QueueSender } from "./queue_sender.ts";
+
+export type {
+  CommandName,
+  CommandOutcome,
+  CoordinatorStatus,
+  Gap,
+  MemberId,
+  Message,
+  ParticipantEvent,
+  ParticipantHostOptions,
+  ParticipantState,
+  ParticipantStatus,
+};
+
+/**
+ * The coordinator needs up to this long to detect that another process with this ID has died. Until
+ * then, `join` retries at the second interval.
+ */
+const ID_CONFLICT_TIMEOUT_MS: Millis = 5000;
+const ID_CONFLICT_RETRY_MS: Millis = 250;
+
+/** How often `join` tries to lock the log while another process holds it. */
+const LOCK_RETRY_MS: Millis = 1000;
+
+/** A command that starts a session. */
+type StartCommand = Extract<Command, { readonly address: Address }>;
+
+/** The delivery options of the command that started a session. */
+interface SessionOptions {
+  readonly port: number | undefined;
+  readonly mayFallBack: boolean;
+}
+
+/** Commands must not overlap, except for `msend`. */
+export class ParticipantHost {
+  readonly #options: ParticipantHostOptions;
+  readonly #requests: ParticipantRequests;
+  readonly #log: ParticipantLog;
+  readonly #participant: Participant;
+  readonly #route: DeliveryRoute;
+  readonly #queue: QueueFile;
+  readonly #sender: QueueSender;
+  #isCommandRunning = false;
+  /** Whether the user has been warned that the current command can't reach the coordinator. */
+  #hasWarned = false;
+  #state: ParticipantState;
+  /**
+   * The options of the current session. Null after the participant has left, or after the
+   * coordinator has permanently closed its connection.
+   */
+  #sessionOptions: SessionOptions | null = null;
+  #closed: Promise<void> | null = null;
+
+  /** The files from which a torn last line was removed. */
+  readonly repairs: { readonly path: string; readonly bytes: number }[] = [];
+
+  /**
+   * Opens the log and its queue. The host doesn't contact the coordinator or open a port until the
+   * first command.
+   *
+   * @throws {Error} with a one-line message that names the file, if one can't be used.
+   */
+  static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
+    const queue = new QueueFile(options.log, options.id);
+    let bytes = 0;
+    try {
+      const log = await ParticipantLog.open(options.log, options.id, options.rotate, async () => {
+        bytes = await queue.load();
+      });
+      const host = new ParticipantHost(options, log, queue);
+      if (log.repairedBytes > 0) host.repairs.push({ path: options.log, bytes: log.repairedBytes });
+      if (bytes > 0) host.repairs.push({ path: queue.path, bytes });
+      return host;
+    } catch (error) {
+      await queue.close();
+      throw error;
+    }
+  }
+
+  private constructor(options: ParticipantHostOptions, log: ParticipantLog, queue: QueueFile) {
+    this.#options = options;
+    this.#requests = new ParticipantRequests(options, (reason) => this.#warnOnce(reason));
+    this.#queue = queue;
+    this.#sender = new QueueSender(this.#queue, {
+      refusal: () => this.#participant.refusal("msend"),
+      send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),
+      onEvent: options.onEvent,
+    });
+    this.#log = log;
+    this.#participant = new Participant(options.id, log.state);
+    this.#state = this.#participant.state;
+    this.#route = new DeliveryRoute({
+      options,
+      participant: this.#participant,
+      log,
+      requests: this.#requests,
+      refreshStatus: () => this.#refreshStatus(),
+      onUpdate: (update) => this.#update(update),
+      onStateChange: (why) => this.#onStateChange(why),
+    });
+    log.setListener({
+      onDurable: (seq) => this.#route.logged(seq),
+      onLogged: (messages) => {
+        for (const message of messages) options.onEvent({ type: "message", message });
+      },
+      onWarning: (reason) => options.onEvent({ type: "warning", reason }),
+    });
+  }
+
+  /** The local state, which may differ from the coordinator's view. */
+  get state(): ParticipantState {
+    return this.#participant.state;
+  }
+
+  /** Whether a delivery connection is open. */
+  get isConnected(): boolean {
+    return this.#route.isConnected;
+  }
+
+  /** The latest sequence number in the log, synced or not. */
+  get lastSeq(): number {
+    return this.#log.state.logged;
+  }
+
+  /** The error message if another process holds the log's lock, otherwise null. */
+  get logLockError(): string | null {
+    return this.#log.lockError;
+  }
+
+  /** Why the last writes to the log were abandoned, or null. See {@linkcode stopRetryingLog}. */
+  get logFailure(): string | null {
+    return this.#log.failure;
+  }
+
+  /** The number of queued messages. */
+  get queued(): number {
+    return this.#queue.messages.length;
+  }
+
+  /**
+   * Goes online like `reconnect` if the coordinator knows this ID, and like `register` otherwise.
+   * Listens at `port` or the configured address, and falls back to an outbound connection if the
+   * coordinator can't reach it. Resolves once connected, or once nothing more can be done.
+   */
+  join(port?: number): Promise<CommandOutcome> {
+    return this.#startSession("join", port);
+  }
+
+  /**
+   * Starts a new membership that receives messages from now on. Refused while messages are pending
+   * for the member. Listens at `port` or the configured address.
+   */
+  register(port?: number): Promise<CommandOutcome> {
+    return this.#startSession("register", port);
+  }
+
+  /**
+   * Goes online again and receives the missed messages after the outcome's `seq`. Listens at `port`
+   * or the configured address.
+   */
+  reconnect(port?: number): Promise<CommandOutcome> {
+    return this.#startSession("reconnect", port);
+  }
+
+  /**
+   * Goes online again if a restore of the store has undone the session or the membership, and
+   * returns whether it did. Unlike `join`, it never starts a new membership.
+   */
+  async resume(): Promise<boolean> {
+    const sessionOptions = this.#sessionOptions;
+    const position = logEndPosition(this.#log.state);
+    if (sessionOptions === null || position === undefined || this.state === "online") return false;
+    this.#sessionOptions = null;
+    const status = await this.#requests.status();
+    if (status instanceof Error || !showsRestore(position, status.store, status.lastSeq)) {
+      return false;
+    }
+    // Only `join` is allowed in every state, and its first request is `reconnect`.
+    return await this.#goOnlineAutomatically(sessionOptions, (start) => this.#execute(start));
+  }
+
+  /**
+   * Joins again if the session was started with `join` and the coordinator has since ended it.
+   * Returns whether it did.
+   */
+  async rejoin(): Promise<boolean> {
+    const sessionOptions = this.#sessionOptions;
+    if (!sessionOptions?.mayFallBack || this.state === "online") return false;
+    return await this.#goOnlineAutomatically(sessionOptions, (start) => this.#join(start));
+  }
+
+  /** Goes offline but remains a member. Closes the port. */
+  disconnect(timeoutMs?: Millis): Promise<CommandOutcome> {
+    return this.#exclusively("disconnect", () => this.#execute({ type: "disconnect" }, timeoutMs));
+  }
+
+  /** Ends the membership and closes the port. Refused if queued messages would be lost. */
+  async deregister(): Promise<CommandOutcome> {
+    if (this.queued > 0 && this.#participant.refusal("deregister") === null) {
+      const reason = this.state === "online"
+        ? await this.sendQueued()
+        : `${
+          describeQueued(this.queued)
+        } would be lost: join first, or quit and delete ${this.#queue.path}`;
+      if (reason !== null) return { ok: false, reason };
+    }
+    return await this.#exclusively("deregister", () => this.#execute({ type: "deregister" }));
+  }
+
+  /**
+   * Multicasts a message after all queued ones. Resolves when the coordinator has stored it or,
+   * while offline, when it is in the queue on disk.
+   *
+   * @param payload At most `MAX_TEXT_BYTES`.
+   */
+  async msend(payload: Uint8Array): Promise<MsendOutcome> {
+    if (this.#participant.queues) return await this.#enqueue(payload);
+    const queueError = this.queued > 0 && this.state === "online" ? await this.sendQueued() : null;
+    const reason = queueError ?? this.#participant.refusal("msend");
+    if (reason !== null) return { ok: false, reason };
+    return await this.#multicast({ type: "msend", payload });
+  }
+
+  /**
+   * Waits for the queue, which is sent automatically when the participant is online. Returns the
+   * reason if messages remain, otherwise null.
+   */
+  sendQueued(): Promise<string | null> {
+    return this.#sender.flush();
+  }
+
+  /**
+   * Returns the local status and, after a short wait, the coordinator's. Also updates the local
+   * state if the coordinator has removed this member or marked it offline.
+   */
+  async status(): Promise<ParticipantStatus> {
+    const coordinator = await this.#refreshStatus();
+    return {
+      state: this.state,
+      address: this.#route.address,
+      outbound: this.#route.isOutbound,
+      connected: this.#route.isConnected,
+      logged: this.lastSeq,
+      queued: this.queued,
+      coordinator: coordinator instanceof Error ? null : coordinator,
+      ...(coordinator instanceof NoLeader ? { cause: coordinator.message } : {}),
+    };
+  }
+
+  /** Abandons the current command, which may or may not have been executed. */
+  cancel(): void {
+    void this.#sender.stop();
+    this.#requests.cancel();
+  }
+
+  /**
+   * Stops commands from waiting for a log that can't be written. Called when the process is about
+   * to exit.
+   */
+  stopRetryingLog(): void {
+    this.#log.stopRetrying();
+  }
+
+  /**
+   * Closes immediately without notifying the coordinator. The member then counts as offline since
+   * its last acknowledgement, and unsynced messages are redelivered.
+   */
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
+  }
+
+  // --- commands
+
+  async #startSession(
+    type: StartCommand["type"],
+    port: number | undefined,
+  ): Promise<CommandOutcome> {
+    const isJoin = type === "join";
+    const reason = await this.#claimLog(isJoin);
+    if (reason !== null) return { ok: false, reason };
+    const execute = (start: StartCommand) => isJoin ? this.#join(start) : this.#execute(start);
+    return await this.#goOnline(type, { port, mayFallBack: isJoin }, execute);
+  }
+
+  async #goOnline(
+    type: StartCommand["type"],
+    sessionOptions: SessionOptions,
+    execute: (start: StartCommand) => Promise<CommandOutcome>,
+  ): Promise<CommandOutcome> {
+    const { signal } = this.#requests;
+    const outcome = await this.#exclusively(type, async () => {
+      const { takeOver } = this.#options;
+      let address: Address;
+      try {
+        address = await this.#route.open(sessionOptions.port, sessionOptions.mayFallBack);
+      } catch (error) {
+        return { ok: false, reason: (error as Error).message };
+      }
+      return await execute({ type, address, takeOver });
+    });
+    if (!outcome.ok) return outcome;
+    this.#sessionOptions = sessionOptions;
+    // Wait for the connection, or a short script would quit before any message could arrive.
+    if (sessionOptions.mayFallBack || this.#route.isOutbound) {
+      await this.#route.established(signal);
+      if (this.state !== "online") {
+        return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
+      }
+    }
+    if (this.queued > 0 && !signal.aborted) void this.#sender.flush();
+    return outcome;
+  }
+
+  /** Goes online without a user command, and therefore never takes over from another process. */
+  async #goOnlineAutomatically(
+    sessionOptions: SessionOptions,
+    execute: (start: StartCommand) => Promise<CommandOutcome>,
+  ): Promise<boolean> {
+    const { ok } = await this.#goOnline(
+      "join",
+      sessionOptions,
+      (start) => execute({ ...start, takeOver: false }),
+    );
+    if (ok) this.#options.onEvent({ type: "changed", state: "online", why: null });
+    return ok;
+  }
+
+  async #enqueue(payload: Uint8Array): Promise<MsendOutcome> {
+    const reason = this.#log.lockError ??
+      await this.#queue.add(newRequestId(), payload).catch((error: Error) => error.message);
+    return reason === null ? { ok: true, waiting: this.queued } : { ok: false, reason };
+  }
+
+  async #multicast(command: Command): Promise<CommandOutcome> {
+    const outcome = await this.#execute(command);
+    await this.#onStateChange(null);
+    return outcome;
+  }
+
+  /**
+   * Locks the log and its queue if another process held them. Returns the reason if that fails,
+   * otherwise null.
+   */
+  async #claimLog(shouldWait: boolean): Promise<string | null> {
+    const { signal } = this.#requests;
+    let hasWarned = false;
+    while (this.#log.lockError !== null) {
+      try {
+        await this.#log.claim();
+        this.#participant.resetFromLog(this.#log.state);
+        this.#state = this.state;
+      } catch (error) {
+        const { message } = error as Error;
+        if (!shouldWait || signal.aborted) return message;
+        if (!hasWarned) {
+          this.#options.onEvent({ type: "warning", reason: `${message}; trying again` });
+        }
+        hasWarned = true;
+        await pause(LOCK_RETRY_MS, signal);
+      }
+    }
+    return await this.#queue.load().then(() => null, (error: Error) => error.message);
+  }
+
+  async #join(start: StartCommand): Promise<CommandOutcome> {
+    const { signal } = this.#requests;
+    for (const end = performance.now() + ID_CONFLICT_TIMEOUT_MS;;) {
+      const outcome = await this.#execute(start);
+      if (outcome.ok || signal.aborted) return outcome;
+      if (outcome.standing === "unknown") {
+        return await this.#execute({ ...start, type: "register" });
+      }
+      if (outcome.standing !== "online" || performance.now() > end) return outcome;
+      // The coordinator may not have detected yet that this member's previous process has died.
+      this.#warnOnce(outcome.reason);
+      await pause(ID_CONFLICT_RETRY_MS, signal);
+    }
+  }
+
+  async #exclusively(
+    command: CommandName,
+    action: () => Promise<CommandOutcome>,
+  ): Promise<CommandOutcome> {
+    const reason = this.#participant.refusal(command);
+    if (reason !== null) return { ok: false, reason };
+    if (this.#isCommandRunning) throw new Error("Commands must not overlap");
+    this.#isCommandRunning = true;
+    this.#hasWarned = false;
+    try {
+      return await action();
+    } finally {
+      this.#isCommandRunning = false;
+      this.#state = this.state; // A commanded change isn't reported as an event.
+      await this.#onStateChange(null);
+    }
+  }
+
+  async #execute(
+    command: Command,
+    timeoutMs = "address" in command ? this.#options.startTimeoutMs : undefined,
+  ): Promise<CommandOutcome> {
+    const request = this.#participant.command(command, newRequestId());
+    const { state } = this.#log;
+    let reply: Reply;
+    try {
+      reply = await this.#requests.send(request, timeoutMs);
+    } catch (error) {
+      this.#participant.unanswered(request.request);
+      return { ok: false, reason: (error as Error).message };
+    }
+    this.#update(this.#participant.answered(reply));
+    const { type } = request;
+    if (reply.type === "error") {
+      return { ok: false, reason: reply.reason, standing: reply.standing };
+    }
+    if (type === "disconnect" || type === "deregister") this.#sessionOptions = null;
+    if (type !== "msend") await this.#log.flush();
+    if (!("address" in request)) return { ok: true, seq: reply.seq };
+    if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
+    if (type === "register" || reply.store !== state.store) this.#warnOfDuplicate();
+    return { ok: true, seq: this.#participant.sessionStart ?? reply.seq };
+  }
+
+  /**
+   * Warns of a possible duplicate: a new membership has started, and the coordinator may have
+   * dropped the answers of the old one.
+   */
+  #warnOfDuplicate(): void {
+    if (!this.#queue.messages[0]?.isTried) return;
+    const reason =
+      "the first queued message was in flight when the earlier membership ended; it is sent " +
+      "again, and others may get it twice";
+    this.#options.onEvent({ type: "warning", reason });
+  }
+
+  #update({ markers, gaps }: LogUpdate): void {
+    this.#log.remark(markers);
+    for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
+  }
+
+  /** Warns once per command, however many requests and attempts it takes. */
+  #warnOnce(reason: string): void {
+    if (this.#isCommandRunning && this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#options.onEvent({ type: "warning", reason: `${reason}; trying again` });
+  }
+
+  /**
+   * Closes the route when the session has ended, and reports state changes that no command caused.
+   */
+  async #onStateChange(why: LinkCloseReason | null): Promise<void> {
+    if (this.#isCommandRunning) return;
+    const { state } = this;
+    if (state !== this.#state) {
+      this.#state = state;
+      if (why !== null) this.#sessionOptions = null;
+      this.#options.onEvent({ type: "changed", state, why });
+    }
+    this.#route.update();
+    if (this.#participant.isListening || !this.#route.isOpen) return;
+    await Promise.all([this.#route.close(), this.#requests.closeStream()]);
+    await this.#log.flush();
+  }
+
+  /** Requests the coordinator's status, and applies its view of this member. */
+  async #refreshStatus(): Promise<CoordinatorStatus | Error> {
+    const { changes } = this.#participant;
+    const status = await this.#requests.status();
+    if (status instanceof Error) return status;
+    const member = status.members.find(({ id }) => id === this.#options.id);
+    this.#participant.applyStatus(this.#participant.statusFrom(member), changes);
+    await this.#onStateChange(null);
+    return status;
+  }
+
+  async #close(): Promise<void> {
+    this.cancel();
+    await Promise.all([this.#route.close(), this.#sender.stop()]);
+    await this.#queue.close();
+    await this.#log.close();
+  }
+}

@@ -1,0 +1,203 @@
+/**
+ * A participant's log: an append-only file with one message per line, which is synced before the
+ * messages are acknowledged.
+ *
+ * Messages that arrive while a batch is being written form the next batch (group commit). A failed
+ * write is retried until it succeeds or the process is about to exit. Nothing is acknowledged in
+ * the meantime, so the coordinator keeps the messages.
+ */
+
+import { setImmediate } from "node:timers";
+import { LineBuffer } from "../../os/line_buffer.ts";
+import { pause } from "../../os/pause.ts";
+import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
+import { applyMarker, type LogMarker, type LogState } from "../../persistent/protocol/log_state.ts";
+import { LogFile } from "./log_file.ts";
+import type { Rotation } from "./log_rotation.ts";
+import { formatMarkerLine } from "./log_markers.ts";
+import { MessageLineWriter } from "./participant_log_line.ts";
+
+const RETRY_MS = 1000;
+
+export interface LogEvents {
+  /** The log is on disk up to this message of its current store. */
+  readonly onDurable: (seq: number) => void;
+  /** These messages are on disk. */
+  readonly onLogged: (messages: readonly Message[]) => void;
+  /** Writing or rotating has failed and will be retried. `reason` has no full stop. */
+  readonly onWarning: (reason: string) => void;
+}
+
+/** The messages of one write, to be reported once they are on disk. */
+interface Batch {
+  readonly messages: Message[];
+  readonly written: PromiseWithResolvers<void>;
+}
+
+/** An open log, locked against other processes. */
+export class ParticipantLog {
+  readonly #file: LogFile;
+  /** Aborted when failed writes are no longer retried. */
+  readonly #retrying = new AbortController();
+  /** The state including all appended lines, synced or not. */
+  #state: LogState;
+  /** The state on disk. */
+  #written: LogState;
+  readonly #lines = new LineBuffer();
+  readonly #messageLines = new MessageLineWriter(this.#lines);
+  /** The batch for the lines in `#lines`. */
+  #next: Batch = emptyBatch();
+  #writing: Promise<void> | null = null;
+  #events: LogEvents | null = null;
+  /** Why the last write failed, or null if it succeeded. */
+  #failure: string | null = null;
+  /**
+   * Whether a batch was abandoned. All later batches are abandoned too, or the log would have a gap
+   * that a restart wouldn't detect.
+   */
+  #hasAbandoned = false;
+  #isClosed = false;
+
+  /** The size of a torn last line that was removed. */
+  readonly repairedBytes: number;
+
+  /**
+   * Opens or creates a member's log. If another process holds the lock, the log must be claimed
+   * before anything is written.
+   *
+   * @throws {Error} with a one-line message that names the file, if it isn't writable or isn't this
+   * member's log.
+   */
+  static async open(
+    path: string,
+    id: MemberId,
+    rotation?: Rotation,
+    beforeRepair?: () => Promise<void>,
+  ): Promise<ParticipantLog> {
+    const { file, size, tail } = await LogFile.open(path, id, rotation, beforeRepair);
+    return new ParticipantLog(file, tail.state, size - tail.length);
+  }
+
+  private constructor(file: LogFile, state: LogState, repairedBytes: number) {
+    this.#file = file;
+    this.#state = this.#written = state;
+    this.repairedBytes = repairedBytes;
+  }
+
+  /** The state including all appended lines, synced or not. */
+  get state(): LogState {
+    return this.#state;
+  }
+
+  /** The error message if another process holds the lock, otherwise null. */
+  get lockError(): string | null {
+    return this.#file.lockError;
+  }
+
+  /** Why appended lines will never reach the disk, or null if no batch was abandoned. */
+  get failure(): string | null {
+    return this.#hasAbandoned ? this.#failure : null;
+  }
+
+  /**
+   * Acquires the lock after the other process has exited, and rereads the log's state.
+   *
+   * @throws {Error} with a one-line message that names the file.
+   */
+  async claim(): Promise<void> {
+    this.#state = this.#written = await this.#file.claim();
+  }
+
+  setListener(events: LogEvents): void {
+    this.#events = events;
+    this.#file.onRotationFailed = (reason) =>
+      events.onWarning(`${reason}; logging continues in the same file`);
+  }
+
+  remark(remarks: readonly LogMarker[]): void {
+    for (const remark of remarks) {
+      this.#state = applyMarker(this.#state, remark);
+      this.#lines.text(formatMarkerLine(remark));
+      this.#writing ??= this.#write();
+    }
+  }
+
+  /** Appends messages that aren't in the log yet. */
+  append(messages: readonly Message[]): void {
+    for (const message of messages) {
+      this.#messageLines.write(message);
+      this.#next.messages.push(message);
+    }
+    const last = messages.at(-1);
+    if (last !== undefined) this.#state = { ...this.#state, logged: last.seq, at: last.at };
+    this.#writing ??= this.#write();
+  }
+
+  /** Resolves when everything appended so far is on disk or has been abandoned. */
+  async flush(): Promise<void> {
+    if (this.#writing !== null) await this.#next.written.promise;
+  }
+
+  /** Makes the next failed write final. Called when the process is about to exit. */
+  stopRetrying(): void {
+    this.#retrying.abort();
+  }
+
+  /** Tries once to write the pending lines, and releases the file. */
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.stopRetrying();
+    await this.#writing;
+    this.#file.close();
+  }
+
+  /**
+   * Writes batches until none is left. Waiting for the next batch includes waiting for the current
+   * one.
+   */
+  async #write(): Promise<void> {
+    // Let all frames of a push arrive first, or each would need its own sync.
+    await new Promise((resolve) => setImmediate(resolve));
+    while (!this.#lines.isEmpty) {
+      const batch = this.#next;
+      this.#next = emptyBatch();
+      const state = this.#state;
+      if (await this.#writeBatch(this.#lines.lend())) {
+        this.#written = state;
+        if (state.store === this.#state.store) this.#events?.onDurable(state.logged);
+        if (batch.messages.length > 0) this.#events?.onLogged(batch.messages);
+      }
+      batch.written.resolve();
+    }
+    this.#next.written.resolve();
+    this.#next = emptyBatch();
+    this.#writing = null;
+  }
+
+  /** Retries until it succeeds, or {@linkcode stopRetrying} is called. */
+  async #writeBatch(lines: Uint8Array): Promise<boolean> {
+    while (!this.#hasAbandoned) {
+      try {
+        await this.#file.append(lines, this.#written);
+        this.#failure = null;
+        return true;
+      } catch (error) {
+        this.#reportFailure((error as Error).message);
+        await pause(RETRY_MS, this.#retrying.signal);
+        this.#hasAbandoned = this.#retrying.signal.aborted;
+      }
+    }
+    return false;
+  }
+
+  #reportFailure(reason: string): void {
+    const isNew = this.#failure === null;
+    this.#failure = reason;
+    if (isNew) this.#events?.onWarning(`${reason}; the coordinator keeps the messages`);
+  }
+}
+
+function emptyBatch(): Batch {
+  return { messages: [], written: Promise.withResolvers() };
+}

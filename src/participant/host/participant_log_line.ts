@@ -1,0 +1,315 @@
+/**
+ * The line format of a participant's log, and the scan of its tail that finds where to resume.
+ *
+ * A message is a line of four tab-separated columns: sequence number, time (ISO 8601, UTC), sender
+ * and text. Characters that would break a line or a terminal are escaped: `\\`, `\t`, `\n`, `\r`,
+ * and `\xHH` for each byte of any other control character and for each byte that isn't valid UTF-8.
+ * Every payload can therefore be read back exactly.
+ *
+ * Lines that start with `#` are markers (`log_markers.ts`).
+ */
+
+import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
+import { LineBuffer, printableAscii } from "../../os/line_buffer.ts";
+import type { LogState } from "../../persistent/protocol/log_state.ts";
+import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../../persistent/protocol/store_history.ts";
+import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
+
+// Control characters including C1, the separators that some programs treat as line breaks, and the
+// backslash.
+// deno-lint-ignore no-control-regex
+const SPECIAL = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\\]/;
+const ALL_SPECIAL = new RegExp(SPECIAL, "g");
+
+/** The bytes that are written without escaping, which covers nearly all messages. */
+const PLAIN = printableAscii("\\");
+
+const SHORT: Readonly<Record<string, string>> = {
+  "\\": "\\\\",
+  "\t": "\\t",
+  "\n": "\\n",
+  "\r": "\\r",
+};
+
+const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`);
+
+const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const encoder = new TextEncoder();
+
+export class MessageLineWriter {
+  readonly #lines: LineBuffer;
+  #at = NaN;
+  #sender = "";
+  /** The cached time and sender columns, which consecutive messages often share. */
+  readonly #middle = new LineBuffer();
+  /** The second of `#at`, and its formatted text up to the milliseconds. */
+  #second = NaN;
+  #secondText = "";
+
+  constructor(lines: LineBuffer) {
+    this.#lines = lines;
+  }
+
+  /** Writes a message's line and line break. */
+  write({ seq, at, sender, payload }: Message): void {
+    const lines = this.#lines;
+    if (at !== this.#at || sender !== this.#sender) this.#prepare(at, sender);
+    lines.number(seq);
+    lines.append(this.#middle);
+    if (!lines.plain(payload, PLAIN)) lines.text(formatPayload(payload));
+    lines.text("\n");
+  }
+
+  #prepare(at: number, sender: string): void {
+    const ms = at % 1000;
+    if (at - ms !== this.#second) {
+      this.#secondText = `\t${new Date(at).toISOString().slice(0, -"000Z".length)}`;
+      this.#second = at - ms;
+    }
+    this.#at = at;
+    this.#sender = sender;
+    this.#middle.clear();
+    this.#middle.text(this.#secondText);
+    this.#middle.text(ms < 10 ? "00" : ms < 100 ? "0" : "");
+    this.#middle.number(ms);
+    this.#middle.text("Z\t");
+    this.#middle.text(sender);
+    this.#middle.text("\t");
+  }
+}
+
+/** Parses a message line without its line break. Returns null if it isn't one. */
+export function parseMessageLine(line: string): Message | null {
+  // Some editors remove the tab before an empty text. Tabs in a text are escaped, so an extra tab
+  // means that lines were joined or columns added.
+  const [, seq, time = "", sender, text = ""] =
+    /^(\d{1,15})\t([\d+-]+T[\d:.]+Z)\t([^\t]+)(?:\t([^\t]*))?$/.exec(line) ?? [];
+  const at = Date.parse(time);
+  if (sender === undefined || Number.isNaN(at)) return null;
+  return { seq: Number(seq), at, sender, payload: parsePayload(text) };
+}
+
+/**
+ * Whether a line continues after a CR. CRs in texts are escaped, so this is really several lines.
+ */
+export function hasInnerCr(line: string): boolean {
+  return /^(?:#|\d+\t)[^\r]*\r+[^\r]/.test(line);
+}
+
+/** Whether a text could be the start of a line whose rest was never written. */
+export function isLinePrefix(text: string): boolean {
+  if (text.startsWith("#")) return !/[\t\r]/.test(text) && text.lastIndexOf("# store ") <= 0;
+  return /^\d+(?:\t[\d+:.TZ-]*(?:\t[^\t\r]*){0,2})?$/.test(text);
+}
+
+/** Escapes a payload as a single line of text. */
+export function formatPayload(payload: Uint8Array): string {
+  const text = decodeUtf8(payload);
+  return text === null ? formatInvalidUtf8(payload) : formatText(text);
+}
+
+/** Reverses {@linkcode formatPayload}. */
+export function parsePayload(text: string): Uint8Array {
+  if (!text.includes("\\")) return encoder.encode(text);
+  const long: Readonly<Record<string, string>> = { "\\": "\\", t: "\t", n: "\n", r: "\r" };
+  const bytes: number[] = [];
+  for (const [piece, hex, short] of text.matchAll(/\\(?:x([0-9a-f]{2})|([\\tnr]))|[^\\]+|\\/g)) {
+    if (hex !== undefined) bytes.push(parseInt(hex, 16));
+    else for (const byte of encoder.encode(short && long[short] || piece)) bytes.push(byte);
+  }
+  return Uint8Array.from(bytes);
+}
+
+/** Returns null if the bytes aren't valid UTF-8. */
+export function decodeUtf8(bytes: Uint8Array): string | null {
+  try {
+    return utf8.decode(bytes);
+  } catch {
+    return null;
+  }
+}
+
+function formatText(text: string): string {
+  return SPECIAL.test(text) ? text.replace(ALL_SPECIAL, escapeCharacter) : text;
+}
+
+/**
+ * Escapes text that contains invalid bytes. Using the decoder to find them would throw for each
+ * one, which takes a minute for the longest payload.
+ */
+function formatInvalidUtf8(bytes: Uint8Array): string {
+  const pieces: string[] = [];
+  for (let at = 0; at < bytes.length;) {
+    const begin = at;
+    for (let size; (size = characterBytes(bytes, at)) > 0;) at += size;
+    if (at > begin) pieces.push(formatText(utf8.decode(bytes.subarray(begin, at))));
+    else pieces.push(HEX[bytes[at++]!]!);
+  }
+  return pieces.join("");
+}
+
+/**
+ * Returns the length of the UTF-8 character at `at`, or 0 if it is invalid (RFC 3629, section 4).
+ */
+function characterBytes(bytes: Uint8Array, at: number): number {
+  const first = bytes[at] ?? 0xff;
+  if (first < 0x80) return 1;
+  if (first < 0xc2 || first > 0xf4) return 0;
+  const size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  // The second byte rules out overlong forms, surrogates, and values beyond Unicode.
+  const second = bytes[at + 1] ?? 0;
+  if (second < (first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80)) return 0;
+  if (second > (first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf)) return 0;
+  for (let i = 2; i < size; i++) if ((bytes[at + i] ?? 0) >> 6 !== 0b10) return 0;
+  return size;
+}
+
+function escapeCharacter(character: string): string {
+  return SHORT[character] ?? Array.from(encoder.encode(character), (byte) => HEX[byte]).join("");
+}
+
+export type LogBytes = Pick<Deno.FsFile, "read" | "seek">;
+
+export interface LogTail {
+  /** The log's owner, or null if the log is new. */
+  readonly id: MemberId | null;
+  readonly state: LogState;
+  /** The length of the complete lines. Anything after them is a torn write. */
+  readonly length: number;
+}
+
+const CHUNK_BYTES = 64 * 1024;
+
+/** How much of a line to read: enough for the longest marker, which lists epochs. */
+const HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID + 17);
+
+/** The maximum length of a `store` marker. */
+const FIRST_LINE_BYTES = 400;
+
+/** The most that a machine crash can leave unwritten: all unacknowledged messages, escaped. */
+export const UNSAFE_BYTES = 5 * 1024 * 1024;
+
+const NEWLINE = 10;
+
+/** The error for a log whose last line is really several lines. */
+export const LINE_ENDS = "its lines don't end in LF or CRLF: save it with those line ends";
+
+/**
+ * Reads a log of `size` bytes backwards to the last `store` marker, so that long logs open quickly.
+ * Doesn't modify the file.
+ *
+ * @throws {SyntaxError} with a short reason if this isn't a participant's log.
+ */
+export async function readLogTail(file: LogBytes, size: number): Promise<LogTail> {
+  const [first, second] = await readRange(file, 0, 2);
+  if (first === 0xff && second === 0xfe || first === 0xfe && second === 0xff) {
+    throw new SyntaxError("it was saved in UTF-16: save it in UTF-8");
+  }
+  const length = await endOfCompleteLines(file, size);
+  await rejectJoinedLines(file, length, size);
+  let lastSeq: number | null = null;
+  let at: number | undefined;
+  let isMember = true;
+  let epochs: readonly Epoch[] | undefined;
+  for await (const head of headsBackwards(file, length)) {
+    if (hasInnerCr(head)) throw new SyntaxError(LINE_ENDS);
+    const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
+    if (digits !== undefined) {
+      if (lastSeq === null) at = Date.parse(time!) || undefined;
+      lastSeq ??= Number(digits);
+      continue;
+    }
+    if (head.trim() === "") continue; // An editor or a user may have added it.
+    if (!head.startsWith("#")) throw notALogError();
+    const marker = parseMarkerLine(head.trimEnd());
+    if (marker === null && isDamagedMarker(head)) {
+      throw new SyntaxError("a marker in it is damaged");
+    }
+    if (marker?.type === "deregistered") isMember = false;
+    if (marker?.type === "epochs") epochs ??= marker.epochs;
+    if (marker?.type !== "store") continue;
+    const { id, store, after } = marker;
+    const logged = Math.max(after, lastSeq ?? 0);
+    const state = { store, logged, isMember, ...(epochs === undefined ? {} : { epochs }) };
+    return { id, length, state: at === undefined ? state : { ...state, at } };
+  }
+  if (lastSeq !== null) throw notALogError();
+  await rejectForeignTail(file, length, size);
+  return { id: null, length, state: { store: null, logged: 0, isMember: false } };
+}
+
+function notALogError(): SyntaxError {
+  return new SyntaxError("it isn't the log of a participant");
+}
+
+/**
+ * Returns the end of the last complete line. A machine crash may have left zeros in place of
+ * unsynced data; valid lines contain no zeros.
+ */
+async function endOfCompleteLines(file: LogBytes, size: number): Promise<number> {
+  const from = Math.max(0, size - UNSAFE_BYTES);
+  const bytes = await readRange(file, from, size);
+  const hole = bytes.indexOf(0);
+  const intact = hole < 0 ? bytes : bytes.subarray(0, hole);
+  const end = intact.lastIndexOf(NEWLINE) + 1;
+  if (end > 0 || from === 0) return from + end;
+  throw notALogError(); // The last line is too long.
+}
+
+/**
+ * Everything after the last line break will be truncated, so it must not contain complete lines.
+ */
+async function rejectJoinedLines(file: LogBytes, length: number, size: number): Promise<void> {
+  const [rest = ""] = new TextDecoder().decode(await readRange(file, length, size)).split("\0", 1);
+  if (!/^(?:# store |\d+\t)/.test(rest) || isLinePrefix(rest.trimEnd())) return;
+  throw new SyntaxError(LINE_ENDS);
+}
+
+/** Refuses to truncate anything that mpcomm can't have written. */
+async function rejectForeignTail(file: LogBytes, length: number, size: number) {
+  if (size - length > FIRST_LINE_BYTES) throw notALogError();
+  const rest = await readRange(file, length, size);
+  const text = new TextDecoder().decode(rest).replace(/\0+$/, "");
+  const start = "# store ";
+  if (!text.startsWith(start.slice(0, text.length)) || text.includes("\n")) throw notALogError();
+}
+
+/** Yields the start of each line before `end`, last line first. */
+async function* headsBackwards(file: LogBytes, end: number): AsyncGenerator<string> {
+  const decoder = new TextDecoder();
+  /** The bytes after the chunk, as far as the start of its last line may extend. */
+  let after = new Uint8Array(0);
+  for (let to = end; to > 0;) {
+    const from = Math.max(0, to - CHUNK_BYTES);
+    const chunk = await readRange(file, from, to);
+    const known = new Uint8Array(chunk.length + after.length);
+    known.set(chunk);
+    known.set(after, chunk.length);
+    // A line starts after the previous line break, or at the start of the file.
+    for (let at = chunk.length - 1; at >= (from === 0 ? -1 : 0); at--) {
+      if (at >= 0) at = chunk.lastIndexOf(NEWLINE, at);
+      if (at < 0 && from > 0) break;
+      if (from + at + 1 < end) yield decoder.decode(headAt(known, at + 1));
+    }
+    after = known.slice(0, HEAD_BYTES);
+    to = from;
+  }
+}
+
+function headAt(known: Uint8Array, start: number): Uint8Array {
+  const head = known.subarray(start, start + HEAD_BYTES);
+  const end = head.indexOf(NEWLINE);
+  return end < 0 ? head : head.subarray(0, end);
+}
+
+/** Reads the bytes from `from` to `to`, or fewer if the file is shorter. */
+export async function readRange(file: LogBytes, from: number, to: number) {
+  const bytes = new Uint8Array(Math.max(0, to - from));
+  await file.seek(from, Deno.SeekMode.Start);
+  for (let at = 0; at < bytes.length;) {
+    const read = await file.read(bytes.subarray(at));
+    if (read === null) return bytes.subarray(0, at); // The file has shrunk.
+    at += read;
+  }
+  return bytes;
+}

@@ -1,0 +1,124 @@
+/**
+ * Sends a participant's requests: `msend` over a persistent connection, and every other request
+ * over a new one.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type { Reply, Request } from "../../persistent/protocol/messages.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
+import { CoordinatorSelector } from "../../persistent/host/coordinator_selector.ts";
+import {
+  CoordinatorClient,
+  type RequestOptions,
+} from "../../persistent/host/coordinator_client.ts";
+import type { ParticipantHostOptions } from "./participant_options.ts";
+import { RequestStream } from "./request_stream.ts";
+
+/** The timeout per coordinator for requests that aren't retried. */
+const SINGLE_ATTEMPT_TIMEOUT_MS: Millis = 2000;
+
+export class ParticipantRequests {
+  readonly #options: ParticipantHostOptions;
+  readonly #onWarning: (reason: string) => void;
+  readonly #selector: CoordinatorSelector;
+  readonly #client: CoordinatorClient;
+  #stream: RequestStream | null = null;
+  #stopping = new AbortController();
+
+  /** @param onWarning Called with the reason why a request hasn't been answered yet. */
+  constructor(options: ParticipantHostOptions, onWarning: (reason: string) => void) {
+    this.#options = options;
+    this.#onWarning = onWarning;
+    this.#selector = CoordinatorSelector.of(options.coordinator);
+    this.#client = new CoordinatorClient(this.#selector, options.authenticator);
+  }
+
+  get selector(): CoordinatorSelector {
+    return this.#selector;
+  }
+
+  /** Aborted by the next `cancel`. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /**
+   * Sends a request until it is answered.
+   *
+   * @throws {Error} with a one-line message on timeout.
+   */
+  async send(request: Request, timeoutMs: Millis | undefined): Promise<Reply> {
+    const options = this.#retryOptions(timeoutMs);
+    if (request.type !== "msend") {
+      // An attempt may still be in flight. Reconnecting fences it off, so that it can't take effect
+      // after the next message.
+      return await this.#client.send(request, options).finally(() => this.#stream?.reconnect());
+    }
+    const { authenticator } = this.#options;
+    const stream = this.#stream ??= new RequestStream(this.#selector, {
+      ...options,
+      authenticator,
+    });
+    try {
+      return await stream.send(request);
+    } catch (error) {
+      if (this.#stream === stream) this.#stream = null; // The stream has failed permanently.
+      throw error;
+    }
+  }
+
+  /** Returns the coordinator's status, or the error if none answers promptly. */
+  status(): Promise<CoordinatorStatus | Error> {
+    return this.#client.status(this.#singleAttemptOptions()).catch((error: Error) => error);
+  }
+
+  /**
+   * Returns the coordinator's status, retrying for as long as a command that starts a session
+   * would.
+   *
+   * @throws {Error} with a one-line message on timeout.
+   */
+  awaitStatus(): Promise<CoordinatorStatus> {
+    return this.#client.status(this.#retryOptions(this.#options.startTimeoutMs));
+  }
+
+  /** Sends a request to each coordinator at most once. Returns null if none answers promptly. */
+  sendOnce(request: Request): Promise<Reply | null> {
+    return this.#client.send(request, this.#singleAttemptOptions()).catch(() => null);
+  }
+
+  /** Like {@linkcode localHost}, but returns null if no coordinator is reached promptly. */
+  localHostOnce(): Promise<string | null> {
+    return this.#client.localHost(this.#singleAttemptOptions()).catch(() => null);
+  }
+
+  /** See {@linkcode CoordinatorClient.localHost}. */
+  localHost(): Promise<string> {
+    return this.#client.localHost(this.#retryOptions(this.#options.startTimeoutMs));
+  }
+
+  /** Abandons all pending requests. */
+  cancel(): void {
+    this.#stopping.abort(new Error("given up"));
+    this.#stopping = new AbortController();
+    void this.closeStream();
+  }
+
+  /** Closes the persistent connection. */
+  async closeStream(): Promise<void> {
+    const stream = this.#stream;
+    this.#stream = null;
+    await stream?.close();
+  }
+
+  #singleAttemptOptions(): RequestOptions {
+    const timeoutMs = SINGLE_ATTEMPT_TIMEOUT_MS * this.#selector.addresses.length;
+    return { timeoutMs, isOnce: true, signal: this.signal };
+  }
+
+  #retryOptions(timeoutMs = this.#options.timeoutMs): RequestOptions {
+    const onCause = (cause: string) =>
+      this.#options.onEvent({ type: "warning", reason: `${cause}; trying again` });
+    return { timeoutMs, signal: this.signal, onWarning: this.#onWarning, onCause };
+  }
+}

@@ -1,0 +1,225 @@
+/**
+ * A participant's offline queue on disk: a file next to the log, which exists only while messages
+ * are queued.
+ *
+ * Each change is on disk when its method resolves. If another program has removed or changed the
+ * file, it is rewritten from memory.
+ */
+
+import { fileReason } from "../../os/files.ts";
+import { TransientError } from "../../os/transient_error.ts";
+import type { MemberId } from "../../persistent/protocol/messages.ts";
+import { MessageQueue, type QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
+import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { readRange } from "./participant_log_line.ts";
+import {
+  checkQueueHeader,
+  formatQueueHeader,
+  formatQueueLine,
+  HEADER_BYTES,
+  parseQueue,
+  STATUS_BYTES,
+} from "./queue_lines.ts";
+
+const encoder = new TextEncoder();
+
+/**
+ * All methods throw errors with a one-line message that names the file, and then leave the queue
+ * unchanged.
+ */
+export class QueueFile {
+  readonly path: string;
+  readonly #log: string;
+  readonly #id: MemberId;
+  readonly #queue = new MessageQueue();
+  /** The file offset of the status byte of each message in `#queue`. */
+  #offsets: number[] = [];
+  /** Open and locked while messages are queued. */
+  #file: Deno.FsFile | null = null;
+  #length = 0;
+  #isLoaded = false;
+  /** The latest change. Changes are serialized through this promise. */
+  #changing: Promise<unknown> = Promise.resolve();
+
+  /** Creates the queue that belongs to a log. It is empty until it is loaded. */
+  constructor(log: string, id: MemberId) {
+    this.path = `${log}.queue`;
+    this.#log = log;
+    this.#id = id;
+  }
+
+  /** The queued messages, oldest first. */
+  get messages(): readonly QueuedMessage[] {
+    return this.#queue.messages;
+  }
+
+  /**
+   * Reads the file, unless it is already loaded. The caller must hold the log's lock. Returns the
+   * size of a torn last line that was removed.
+   */
+  async load(): Promise<number> {
+    if (this.#isLoaded) return 0;
+    try {
+      const tornBytes = await this.#read();
+      await Deno.remove(this.#tempPath).catch(() => {}); // Left over from a crash, if it exists.
+      this.#isLoaded = true;
+      return tornBytes;
+    } catch (error) {
+      this.#release();
+      const reason = error instanceof SyntaxError ? error.message : fileReason(error);
+      throw new Error(`Cannot use ${this.path}: ${reason}`, { cause: error });
+    }
+  }
+
+  /** Appends a message. Returns the reason if the queue is full, otherwise null. */
+  async add(request: string, payload: Uint8Array): Promise<string | null> {
+    await this.load();
+    return await this.#change(async () => {
+      const refusal = this.#queue.refusal(payload);
+      if (refusal !== null) return refusal;
+      const message = { request, payload, isTried: false };
+      if (await this.#isIntact()) await this.#append(message);
+      else await this.#rewrite([...this.messages, message]);
+      this.#queue.add(message);
+      return null;
+    });
+  }
+
+  /** Records that the first message is about to be sent. */
+  markTried(): Promise<void> {
+    return this.#change(async () => {
+      await this.#mark(STATUS_BYTES.tried);
+      this.#queue.markTried();
+    });
+  }
+
+  /** Removes the first message, which the coordinator has stored. */
+  removeFirst(): Promise<void> {
+    return this.#change(async () => {
+      if (this.messages.length > 1) await this.#mark(STATUS_BYTES.done);
+      else await this.#remove();
+      this.#queue.removeFirst();
+      this.#offsets.shift();
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#changing;
+    this.#release();
+  }
+
+  get #tempPath(): string {
+    return `${this.path}.new`;
+  }
+
+  #change<T>(action: () => Promise<T>): Promise<T> {
+    const changed = this.#changing.then(action).catch((error) => {
+      throw new Error(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
+    });
+    this.#changing = changed.catch(() => {}); // The caller gets the error.
+    return changed;
+  }
+
+  async #read(): Promise<number> {
+    const info = await Deno.stat(this.path).catch((error) => {
+      // A log is still usable if its name is too long for a queue.
+      if (error instanceof Deno.errors.NotFound || error.code === "ENAMETOOLONG") return null;
+      throw error;
+    });
+    if (info === null) return 0;
+    if (!info.isFile) throw new SyntaxError("it is not a regular file");
+    const file = this.#file = await Deno.open(this.path, { read: true, write: true });
+    if (!await file.tryLock(true)) throw new TransientError("another process is using it");
+    const { size } = await file.stat();
+    checkQueueHeader(await readRange(file, 0, HEADER_BYTES), this.#id);
+    const { waiting, length } = parseQueue(await readRange(file, 0, size));
+    if (waiting.length === 0) await this.#remove();
+    else {
+      await file.truncate(length);
+      // The previous process may have been killed between writing a status byte and syncing it.
+      await file.syncData();
+    }
+    for (const { message } of waiting) this.#queue.add(message);
+    this.#offsets = waiting.map(({ offset }) => offset);
+    this.#length = length;
+    return size - length;
+  }
+
+  /** Whether the file is still at its path and has the expected size. */
+  async #isIntact(): Promise<boolean> {
+    if (this.#file === null) return false;
+    const info = await this.#file.stat();
+    return info.size === this.#length && isAtPath(info, this.path);
+  }
+
+  async #append(message: QueuedMessage): Promise<void> {
+    const line = encoder.encode(formatQueueLine(message));
+    try {
+      await writeAt(this.#file!, this.#length, line);
+    } catch (error) {
+      await this.#file!.truncate(this.#length).catch(() => {}); // If this fails, the file is rewritten next time.
+      throw error;
+    }
+    this.#offsets.push(this.#length);
+    this.#length += line.length;
+  }
+
+  async #mark(mark: string): Promise<void> {
+    if (!await this.#isIntact()) await this.#rewrite(this.messages);
+    await writeAt(this.#file!, this.#offsets[0]!, encoder.encode(mark));
+  }
+
+  /** Atomically replaces the file with one that holds these messages. */
+  async #rewrite(messages: readonly QueuedMessage[]): Promise<void> {
+    const lines = [formatQueueHeader(this.#id), ...messages.map(formatQueueLine)];
+    // Use the log's permissions, since the queue holds the same kind of data.
+    const mode = ((await Deno.stat(this.#log).catch(() => null))?.mode ?? 0o600) & 0o777;
+    const file = await Deno.open(this.#tempPath, {
+      write: true,
+      create: true,
+      truncate: true,
+      mode,
+    });
+    try {
+      await file.tryLock(true);
+      await writeAt(file, 0, encoder.encode(lines.join("")));
+      await Deno.rename(this.#tempPath, this.path);
+      await syncParentFolder(this.path);
+    } catch (error) {
+      // The file may already have been renamed. Truncate it, so that a refused message isn't sent
+      // after a restart.
+      const kept = lines.slice(0, 1 + this.messages.length).join("");
+      await file.truncate(encoder.encode(kept).length).catch(() => {});
+      file.close();
+      await Deno.remove(this.#tempPath).catch(() => {}); // If this fails, the next start removes it.
+      throw error;
+    }
+    this.#release();
+    this.#file = file;
+    this.#length = 0;
+    this.#offsets = lines.map((line) => this.#length += encoder.encode(line).length).slice(0, -1);
+  }
+
+  async #remove(): Promise<void> {
+    await Deno.remove(this.path).catch(ignoreNotFound);
+    this.#release();
+    await syncParentFolder(this.path).catch(ignoreNotFound);
+  }
+
+  #release(): void {
+    this.#file?.close();
+    this.#file = null;
+  }
+}
+
+/** Another program may have removed the file or its folder. */
+function ignoreNotFound(error: unknown): void {
+  if (!(error instanceof Deno.errors.NotFound)) throw error;
+}
+
+/** Writes bytes and syncs them. */
+async function writeAt(file: Deno.FsFile, offset: number, bytes: Uint8Array): Promise<void> {
+  await file.seek(offset, Deno.SeekMode.Start);
+  for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+  await file.syncData();
+}

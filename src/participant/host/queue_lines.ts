@@ -1,0 +1,93 @@
+/**
+ * The line format of a participant's queue file, version 1.
+ *
+ * ```text
+ * # mpcomm queue 1 for ID
+ * +<tab>REQUEST<tab>stored by the coordinator
+ * ?<tab>REQUEST<tab>sent, but not known to be stored
+ * -<tab>REQUEST<tab>not sent yet
+ * ```
+ *
+ * Texts are escaped as in the log. A line's status byte is updated in place: a one-byte write can't
+ * be torn, and needs no space on a full disk.
+ */
+
+import { MAX_TEXT_BYTES, type MemberId } from "../../persistent/protocol/messages.ts";
+import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
+import { formatPayload, parsePayload } from "./participant_log_line.ts";
+
+const FORMAT = 1;
+const NEWLINE = 10;
+
+/** The status byte at the start of a line. */
+export const STATUS_BYTES = { waiting: "-", tried: "?", done: "+" } as const;
+
+/** How many bytes to read to check the header. */
+export const HEADER_BYTES = 400;
+
+export interface QueueContent {
+  /** The messages that aren't done, each with the offset of its status byte. */
+  readonly waiting: readonly { readonly message: QueuedMessage; readonly offset: number }[];
+  /** The length of the complete lines. Anything after them is a torn write. */
+  readonly length: number;
+}
+
+const decoder = new TextDecoder();
+
+/** Formats the first line, including the line break. */
+export function formatQueueHeader(id: MemberId): string {
+  return `# mpcomm queue ${FORMAT} for ${id}\n`;
+}
+
+/** Formats a message, including the line break. */
+export function formatQueueLine({ request, payload, isTried }: QueuedMessage): string {
+  return `${isTried ? STATUS_BYTES.tried : STATUS_BYTES.waiting}\t${request}\t${
+    formatPayload(payload)
+  }\n`;
+}
+
+/**
+ * @throws {SyntaxError} with a short reason, unless `head` is empty or starts this member's queue.
+ */
+export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
+  if (head.length === 0) return;
+  const [, format, rest = ""] = /^# mpcomm queue (\d+) (.*)\r?\n/.exec(decoder.decode(head)) ?? [];
+  if (format !== undefined && Number(format) > FORMAT) {
+    throw new SyntaxError(
+      `it is a queue of format ${format}, which needs a later version of mpcomm`,
+    );
+  }
+  const owner = /^for (\S+)$/.exec(rest)?.[1];
+  if (owner === undefined) {
+    throw new SyntaxError("it isn't the queue of a participant: move it away");
+  }
+  if (owner !== id) throw new SyntaxError(`it is the queue of ${owner}, not of ${id}`);
+}
+
+/**
+ * Parses a file whose header has been checked.
+ *
+ * @throws {SyntaxError} with a short reason, if a line has damage that a crash can't explain.
+ */
+export function parseQueue(bytes: Uint8Array): QueueContent {
+  const waiting: QueueContent["waiting"][number][] = [];
+  let offset = bytes.indexOf(NEWLINE) + 1;
+  for (let number = 2;; number++) {
+    const end = bytes.indexOf(NEWLINE, offset) + 1;
+    const line = bytes.subarray(offset, end);
+    // A machine crash may leave zeros in place of unsynced data, which can only be the last line.
+    if (end === 0 || end === bytes.length && line.includes(0)) return { waiting, length: offset };
+    const text = decoder.decode(line);
+    if (text.trim() !== "") {
+      const [, mark, request, escaped] = /^([-?+])\t([!-~]{1,64})\t([^\0\r\n]*)\r?\n$/.exec(text) ??
+        [];
+      const payload = parsePayload(escaped ?? "");
+      if (request === undefined || payload.length > MAX_TEXT_BYTES) {
+        throw new SyntaxError(`line ${number} is damaged: fix or delete that line`);
+      }
+      const message = { request, payload, isTried: mark === STATUS_BYTES.tried };
+      if (mark !== STATUS_BYTES.done) waiting.push({ message, offset });
+    }
+    offset = end;
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Sends a participant's queued messages one at a time while it is online, and retries after
+ * failures.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
+import {
+  type CommandOutcome,
+  describeQueued,
+  type ParticipantEvent,
+} from "./participant_events.ts";
+import type { QueueFile } from "./queue_file.ts";
+
+const RETRY_MS: Millis = 1000;
+
+export interface QueueOwner {
+  /** Returns why the participant can't multicast now, or null if it can. */
+  readonly refusal: () => string | null;
+  readonly send: (message: QueuedMessage) => Promise<CommandOutcome>;
+  readonly onEvent: (event: ParticipantEvent) => void;
+}
+
+export class QueueSender {
+  readonly #queue: QueueFile;
+  readonly #owner: QueueOwner;
+  #sending: Promise<string | null> | null = null;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+  #isStopped = false;
+  #hasWarned = false;
+
+  constructor(queue: QueueFile, owner: QueueOwner) {
+    this.#queue = queue;
+    this.#owner = owner;
+  }
+
+  /**
+   * Sends all queued messages, or joins a flush in progress. Resolves with the reason if messages
+   * remain, otherwise null.
+   */
+  flush(): Promise<string | null> {
+    clearTimeout(this.#retry);
+    this.#isStopped = false;
+    return this.#sending ??= this.#run().finally(() => this.#sending = null);
+  }
+
+  /** Starts no more messages until the next `flush`. Resolves when none is in flight. */
+  async stop(): Promise<void> {
+    clearTimeout(this.#retry);
+    this.#isStopped = true;
+    await this.#sending;
+  }
+
+  async #run(): Promise<string | null> {
+    const reason = await this.#sendAll().catch((error: Error) => error.message);
+    if (reason === null) return null;
+    const summary = `${describeQueued(this.#queue.messages.length)} couldn't be sent`;
+    if (!this.#isStopped && this.#owner.refusal() === null) {
+      const warning = `${summary}: ${reason}; trying again`;
+      if (!this.#hasWarned) this.#owner.onEvent({ type: "warning", reason: warning });
+      this.#hasWarned = true;
+      this.#retry = setTimeout(() => void this.flush(), RETRY_MS);
+    }
+    return `${summary}: ${reason}`;
+  }
+
+  async #sendAll(): Promise<string | null> {
+    const queue = this.#queue;
+    for (let first; (first = queue.messages[0]) !== undefined;) {
+      if (!first.isTried && this.#stopReason === null) await queue.markTried();
+      if (this.#stopReason !== null) return this.#stopReason;
+      const outcome = await this.#owner.send(first);
+      if (!outcome.ok) return outcome.reason;
+      await queue.removeFirst();
+      this.#hasWarned = false;
+      const { payload } = first;
+      this.#owner.onEvent({
+        type: "sent",
+        seq: outcome.seq,
+        payload,
+        waiting: queue.messages.length,
+      });
+    }
+    return null;
+  }
+
+  get #stopReason(): string | null {
+    return this.#isStopped ? "given up" : this.#owner.refusal();
+  }
+}

@@ -1,0 +1,353 @@
+/**
+ * Pipelined requests to a coordinator over a persistent connection.
+ *
+ * Replies arrive in request order. When the connection breaks, pending requests are resent on a new
+ * one, in order and with the same IDs, so the coordinator executes each only once. With several
+ * coordinators, the new connection goes to the next one. Each connection has its own fencing token,
+ * so a request delayed on an earlier connection can't overtake it.
+ */
+
+import { addAbortListener } from "node:events";
+import { setImmediate } from "node:timers";
+import { encodeFrames, splitFrames } from "../../codec/framing.ts";
+import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
+import { ConnectionFence } from "../../persistent/protocol/fencing.ts";
+import type { MemberId, Reply, Request } from "../../persistent/protocol/messages.ts";
+import type { Address } from "../../base/address.ts";
+import { decodeCoordinatorReply } from "../../persistent/wire/persistent_messages.ts";
+import {
+  AttemptErrors,
+  type Coordinators,
+  CoordinatorSelector,
+  NoAnswer,
+  ProtocolMismatch,
+} from "../../persistent/host/coordinator_selector.ts";
+import { CoordinatorClient, REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
+import { pause } from "../../os/pause.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp, isOutdated } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+
+/** The maximum number of pending requests. A larger window hides more latency. */
+const WINDOW_REQUESTS = 1024;
+
+/** The maximum payload size of all pending requests. */
+const WINDOW_BYTES = 4 * 1024 * 1024;
+
+/**
+ * An idle connection is closed after this time, because a NAT that has dropped its mapping would
+ * silently discard the next request.
+ */
+const IDLE_TIMEOUT_MS = 10_000;
+
+/** After this time without a reply, check whether either end has a new address. */
+const ADDRESS_CHECK_MS = 1000;
+
+const CONNECT_TIMEOUT_MS = 5000;
+
+export interface RequestStreamOptions {
+  /** Encrypts the connection if the group is closed. */
+  readonly authenticator?: Authenticator | undefined;
+  /**
+   * The stream fails after this time without a reply.
+   *
+   * @default {10000}
+   */
+  readonly timeoutMs?: number;
+  /**
+   * Called with the reason when a round of connection attempts fails, once until the next reply.
+   */
+  readonly onWarning?: (reason: string) => void;
+  /** Called once per cause when a coordinator explains why it can't answer. */
+  readonly onCause?: (cause: string) => void;
+}
+
+interface PendingRequest {
+  readonly request: Request;
+  readonly bytes: number;
+  readonly answer: PromiseWithResolvers<Reply>;
+}
+
+/** The state of one connection. */
+interface Channel {
+  readonly connection: TcpConnection;
+  /** One for each member whose requests the connection has carried. */
+  readonly fences: Map<MemberId, ConnectionFence>;
+  /**
+   * Whether the last request sent asks for a token. No other request may be sent until it is
+   * answered.
+   */
+  isAwaitingToken: boolean;
+  /** How many of the oldest pending requests have been sent with the current token. */
+  sent: number;
+  /** How many of the next replies are for requests with a stale token. */
+  outdated: number;
+}
+
+export class RequestStream {
+  readonly #selector: CoordinatorSelector;
+  readonly #options: RequestStreamOptions;
+  readonly #timeoutMs: number;
+  readonly #closing = new AbortController();
+  /** Oldest first. */
+  #waiting: PendingRequest[] = [];
+  #isSendScheduled = false;
+  #waitingBytes = 0;
+  #capacity: PromiseWithResolvers<void> | null = null;
+  #channel: Channel | null = null;
+  #running: Promise<void> | null = null;
+  #failure: Error | null = null;
+  /** When the last reply arrived, or when the wait for one started. */
+  #progressAt = 0;
+
+  /**
+   * Creates a stream to one coordinator or to any of several. It connects when there is a request
+   * to send.
+   */
+  constructor(
+    coordinators: Coordinators | CoordinatorSelector,
+    options: RequestStreamOptions = {},
+  ) {
+    this.#selector = CoordinatorSelector.of(coordinators);
+    this.#options = options;
+    this.#timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS;
+  }
+
+  /** The number of pending requests. */
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
+  /**
+   * Resolves when the window has room for another request. Sending without waiting buffers requests
+   * in memory.
+   */
+  async waitForCapacity(): Promise<void> {
+    while (this.#isFull && this.#failure === null) {
+      this.#capacity ??= Promise.withResolvers();
+      await this.#capacity.promise;
+    }
+  }
+
+  /**
+   * Sends a request after the previous ones. Its ID must be new.
+   *
+   * @returns the reply. Rejects with a one-line message on timeout, in which case the request may
+   * or may not have been executed.
+   */
+  send(request: Request): Promise<Reply> {
+    if (this.#failure !== null) return Promise.reject(this.#failure);
+    const bytes = request.type === "msend" ? request.payload.length : 0;
+    const answer = Promise.withResolvers<Reply>();
+    if (this.#waiting.length === 0) this.#progressAt = performance.now();
+    this.#waiting.push({ request, bytes, answer });
+    this.#waitingBytes += bytes;
+    // Coalesce the requests of one event loop iteration into one write.
+    if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
+    this.#isSendScheduled = true;
+    this.#running ??= this.#run();
+    return answer.promise;
+  }
+
+  /**
+   * Switches to a new connection, whose token fences off all requests sent earlier on any
+   * connection.
+   */
+  reconnect(): void {
+    const channel = this.#channel;
+    this.#channel = null;
+    channel?.connection.close();
+  }
+
+  /** Closes the stream and abandons the pending requests. */
+  async close(): Promise<void> {
+    this.#fail(new Error("The connection to the coordinator was closed here"));
+    await this.#running;
+  }
+
+  get #isFull(): boolean {
+    return this.#waiting.length >= WINDOW_REQUESTS || this.#waitingBytes >= WINDOW_BYTES;
+  }
+
+  /** Keeps a connection open, and reconnects as long as requests are pending. */
+  async #run(): Promise<void> {
+    const backoff = new ReconnectBackoff();
+    const failures = new AttemptErrors(this.#selector);
+    using stall = new CoordinatorClient(this.#selector, this.#options.authenticator).diagnose({
+      timeoutMs: this.#timeoutMs,
+      waitingSince: () => this.#waiting.length === 0 ? null : this.#progressAt,
+      onCause: this.#options.onCause,
+    });
+    let warnedAt = -1;
+    let failed = 0;
+    for (;;) {
+      const address = this.#selector.candidates[0]!;
+      const error = await this.#runConnection(address, () => {
+        this.#selector.markSucceeded(address);
+        backoff.reset();
+        failures.clear();
+        failed = 0;
+      }).catch((error: Error) => error);
+      if (this.#failure !== null || this.#waiting.length === 0) break;
+      if (error === null) continue;
+      this.#selector.markFailed(address);
+      failures.add(address, error);
+      const isRoundOver = ++failed % this.#selector.addresses.length === 0;
+      const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
+      if (failures.isPermanent || retryAt - this.#progressAt > this.#timeoutMs) {
+        this.#fail(stall.explain(failures.error));
+        break;
+      }
+      if (!isRoundOver) continue;
+      if (warnedAt !== this.#progressAt) this.#options.onWarning?.(failures.error.message);
+      warnedAt = this.#progressAt;
+      await pause(retryAt - performance.now(), this.#closing.signal);
+    }
+    this.#running = null;
+  }
+
+  /**
+   * Sends the pending requests on a new connection, and processes replies until it closes. Returns
+   * the error, or null if this side closed it deliberately.
+   */
+  async #runConnection(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
+    const { signal } = this.#closing;
+    const attemptTimeoutMs = this.#selector.attemptTimeoutMs(this.#timeoutMs);
+    using connection = await connectTcp("coordinator", address, {
+      signal,
+      isServer: true,
+      authenticator: this.#options.authenticator,
+      timeoutMs: Math.min(CONNECT_TIMEOUT_MS, attemptTimeoutMs),
+    });
+    using _stop = addAbortListener(signal, () => connection.close());
+    const openedAt = performance.now();
+    let exceededMs: number | null = null;
+    const channel: Channel = {
+      connection,
+      fences: new Map(),
+      isAwaitingToken: false,
+      sent: 0,
+      outdated: 0,
+    };
+    const watchdog = setInterval(() => {
+      exceededMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
+      const isIdle = this.#waiting.length === 0 &&
+        performance.now() - this.#progressAt >= IDLE_TIMEOUT_MS;
+      if (isIdle) this.reconnect();
+      else if (exceededMs !== null) connection.close();
+      else if (this.#exceededTimeout(openedAt, ADDRESS_CHECK_MS) !== null) {
+        void isOutdated(connection, address).then((isOld) => isOld && connection.close());
+      }
+    }, Math.min(IDLE_TIMEOUT_MS, Math.max(1, Math.min(this.#timeoutMs, attemptTimeoutMs) / 8)));
+    try {
+      this.#channel = channel;
+      this.#sendPending();
+      for (let isFirst = true;;) {
+        let isAnswered = false;
+        const frames = await connection.receiveFrames();
+        if (frames === undefined) break;
+        for (const body of splitFrames(frames)) {
+          const message = connection.decode(body);
+          if (message === undefined) break;
+          if (this.#answer(channel, message, address)) isAnswered = true;
+        }
+        if (!this.#isSendScheduled) this.#sendPending();
+        if (!isAnswered) continue;
+        this.#progressAt = performance.now();
+        if (isFirst) onFirstAnswer();
+        isFirst = false;
+      }
+      if (this.#channel !== channel) return null;
+    } finally {
+      this.#channel = null;
+      clearInterval(watchdog);
+    }
+    const why = exceededMs === null ? connection.closeReason : `no answer within ${exceededMs} ms`;
+    return new NoAnswer(address, why ?? "no answer");
+  }
+
+  #sendPending(): void {
+    this.#isSendScheduled = false;
+    const channel = this.#channel;
+    if (channel === null) return;
+    const requests: Request[] = [];
+    while (channel.sent < this.#waiting.length && !channel.isAwaitingToken) {
+      const { request } = this.#waiting[channel.sent++]!;
+      const fence = channel.fences.getOrInsertComputed(request.id, newFence);
+      requests.push(fence.stamp(request));
+      channel.isAwaitingToken = !fence.isEstablished;
+    }
+    if (requests.length > 0) void channel.connection.sendFrame(encodeFrames(requests));
+  }
+
+  /**
+   * Returns the timeout that the coordinator has exceeded, or null. A hang only shows while a
+   * request is pending.
+   */
+  #exceededTimeout(openedAt: number, attemptTimeoutMs: number): number | null {
+    if (this.#waiting.length === 0) return null;
+    const now = performance.now();
+    if (now - Math.max(openedAt, this.#progressAt) >= attemptTimeoutMs) return attemptTimeoutMs;
+    return now - this.#progressAt >= this.#timeoutMs ? this.#timeoutMs : null;
+  }
+
+  /**
+   * Processes a reply, and returns whether it completed a request.
+   *
+   * @throws {Misunderstanding} If it isn't the expected reply.
+   */
+  #answer(channel: Channel, message: unknown, address: Address): boolean {
+    try {
+      const reply = decodeCoordinatorReply(message);
+      if (channel.outdated > 0) {
+        channel.outdated--;
+        return false;
+      }
+      const first = this.#waiting[0];
+      if (reply.type === "status" || first === undefined || channel.sent === 0) {
+        throw new Error("it sent an answer without a request");
+      }
+      // The error for an unparsable request has no ID. It belongs to the oldest request, which is
+      // the last one that the coordinator read.
+      const isUnparsed = reply.type === "error" && reply.request === "";
+      const { request } = first.request;
+      if (reply.request !== request && !isUnparsed) throw new Error("its answers are out of order");
+      channel.sent--;
+      const mustRetry = channel.fences.get(first.request.id)!.mustRetry(reply);
+      if (mustRetry) {
+        channel.outdated = channel.sent;
+        channel.sent = 0;
+      }
+      if (channel.sent === 0) channel.isAwaitingToken = false;
+      if (mustRetry) return false;
+      this.#waiting.shift();
+      this.#waitingBytes -= first.bytes;
+      first.answer.resolve(isUnparsed ? { ...reply, request } : reply);
+      if (!this.#isFull) this.#signalCapacity();
+      return true;
+    } catch (error) {
+      throw new ProtocolMismatch(address, (error as Error).message);
+    }
+  }
+
+  #fail(failure: Error): void {
+    if (this.#failure !== null) return;
+    this.#failure = failure;
+    this.#closing.abort(failure);
+    for (const { answer } of this.#waiting) {
+      answer.promise.catch(() => {}); // The sender may never await it.
+      answer.reject(failure);
+    }
+    this.#waiting = [];
+    this.#signalCapacity();
+  }
+
+  #signalCapacity(): void {
+    this.#capacity?.resolve();
+    this.#capacity = null;
+  }
+}
+
+function newFence(): ConnectionFence {
+  return new ConnectionFence();
+}

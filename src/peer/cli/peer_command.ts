@@ -1,0 +1,89 @@
+/**
+ * `mpcomm peer`: a process of the group.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import type { Command } from "../../cli/command.ts";
+import { maybe, outputOptions, required } from "../../cli/options.ts";
+import { secretOptions } from "../../cli/secret_option.ts";
+import { serviceOptions } from "../../cli/service.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
+import { name } from "../../cli/values/keywords.ts";
+import { linkOption } from "../../cli/values/link.ts";
+import { region, topology } from "../../cli/values/topology.ts";
+import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { file } from "../../cli/values/path.ts";
+import type { PeerOptions } from "./run_peer.ts";
+
+const parser = merge(
+  object("Options", {
+    manager: required("--manager", connectAddress(), "The group manager to register with"),
+    listen: maybe(
+      "--listen",
+      listenAddress(),
+      "Where to receive multicasts (UDP); port 0 means any free port (default: any port of the " +
+        "address from which the manager is reached)",
+    ),
+    controlPort: maybe(
+      "--control-port",
+      wholeNumber("PORT", { min: 0, max: 65_535 }),
+      "TCP port for start signals and logs; 0 means any free port (default: the UDP port if " +
+        "--listen sets one, otherwise any)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The UDP address at which others reach this process, behind NAT or in a cloud; port 0 " +
+        "means the port in --listen. The host also applies to the control port (default: the " +
+        "address in --listen)",
+    ),
+    name: maybe("--name", name(), "Name in lists and logs (default: the host name and the port)"),
+    log: maybe(
+      "--log",
+      file(),
+      "Append this process's log to a file during the run, with one JSON object per line",
+    ),
+  }),
+  object("Emulated network", {
+    link: linkOption("What the link does to datagrams"),
+    topology: maybe(
+      "--topology",
+      topology(),
+      "Delays between regions: aws-2020, lan or a file (default: none)",
+    ),
+    region: maybe(
+      "--region",
+      region(),
+      "The region of this process, for reports; with --topology, one of its regions (default: " +
+        "assigned in turn)",
+    ),
+  }),
+  secretOptions,
+  serviceOptions,
+  outputOptions,
+);
+
+export const command: Command<PeerOptions> = {
+  usage: ["peer --manager HOST:PORT [OPTIONS]"],
+  description: [
+    "Runs one process of the group. It registers with the manager and waits for a comparison " +
+    "server's start signal. Then it multicasts its messages over UDP, hands over its log, and " +
+    "waits for the next run.",
+    "Multicasts use UDP; start signals and logs use TCP (the control port), on the same host. If " +
+    "--listen sets a port, the control port has the same number unless --control-port overrides " +
+    "it. Otherwise both are any free ports.",
+  ],
+  parser,
+  examples: {
+    "peer --manager 127.0.0.1:5678": "join the group of this machine's manager",
+    "peer --manager 10.0.0.5:5678 --listen 0.0.0.0:7001 --advertise 203.0.113.7:7001":
+      "a VM behind NAT: open UDP and TCP port 7001",
+    "peer --manager 127.0.0.1:5678 --name a --link delay=40ms,jitter=5ms,loss=1%":
+      "with a bad network",
+  },
+  async run(options, terminal) {
+    return await (await import("./run_peer.ts")).runPeer(options, terminal);
+  },
+};

@@ -1,0 +1,211 @@
+/**
+ * Runs `mpcomm peer`.
+ *
+ * @module
+ */
+
+import type { OutputOptions } from "../../cli/options.ts";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../cli/service.ts";
+import { nameList } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { type Address, advertisedAddress, formatAddress } from "../../base/address.ts";
+import { loadTopology } from "../../cli/topology_file.ts";
+import { knownRegion, type Topology } from "../../net/emulation/topology.ts";
+import { JournalFile } from "../host/journal_file.ts";
+import {
+  defaultListenAddress,
+  Registration,
+  type RegistrationState,
+} from "../../manager/host/manager_client.ts";
+import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
+import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import { PEER_METRICS } from "./peer_metrics.ts";
+
+export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOptions {
+  readonly manager: Address;
+  readonly listen: Address | undefined;
+  readonly controlPort: number | undefined;
+  readonly advertise: Address | undefined;
+  readonly name: string | undefined;
+  readonly log: string | undefined;
+  readonly link: Partial<LinkSpec> | undefined;
+  readonly topology: string | undefined;
+  readonly region: string | undefined;
+}
+
+/** Runs a peer until it is stopped, and returns the exit code. */
+export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {
+  using signals = catchSignals({ terminal });
+  const topology = await readTopology(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
+  const log = await openLog(options, terminal);
+  const replaced = Promise.withResolvers<void>();
+  let code = 0;
+  const listen = options.listen ?? await defaultListenAddress(options.manager, { authenticator });
+  const peer = await PeerHost.open({
+    listen,
+    controlPort: options.controlPort ?? listen.port,
+    topology,
+    region: options.region ?? null,
+    link: options.link ?? null,
+    authenticator,
+    onEvent: (event) => {
+      if (log !== null) recordRun(event, log, terminal);
+      report(event, terminal);
+    },
+  });
+  try {
+    const udp = advertisedAddress(peer.udp, options.advertise);
+    const control = { host: udp.host, port: peer.control.port };
+    const name = options.name ?? defaultName(peer.udp.port);
+    const registration = await Registration.open(
+      options.manager,
+      { name, udp, control, region: options.region ?? null, lasting: true },
+      {
+        authenticator,
+        onState: (state) => {
+          reportRegistration(state, terminal);
+          if (state.type === "replaced") replaced.resolve();
+        },
+        onHidden: (advice) => terminal.warn(advice),
+      },
+    );
+    try {
+      createLog(log);
+      terminal.event({
+        event: "listening",
+        address: formatAddress(peer.udp),
+        control: formatAddress(peer.control),
+        name,
+      });
+      terminal.print(
+        `${name} receives at ${formatAddress(peer.udp)} (UDP) and waits for a comparison server ` +
+          `at ${formatAddress(peer.control)} (TCP)`,
+      );
+      warnIfExposed(peer.udp.host, authenticator, terminal);
+      if (options.listen !== undefined) warnIfUnreachable(udp.host, options.manager, terminal);
+      serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
+      const replacement = replaced.promise.then(() => peer.untilIdle()).then(() => code = 1);
+      await Promise.race([signals.untilStopped(), stopAtEndOfInput(), peer.quit, replacement]);
+    } finally {
+      await registration.close();
+    }
+  } finally {
+    await peer.close();
+    await log?.close();
+  }
+  warnAboutMalformed(peer.malformedConnections, terminal);
+  return log?.hasFailed ? 1 : signals.exitCode(code);
+}
+
+async function readTopology(options: PeerOptions, terminal: Terminal): Promise<Topology | null> {
+  if (options.topology === undefined) return null;
+  try {
+    const topology = await loadTopology(options.topology, (text) => terminal.warn(text));
+    if (options.region !== undefined) knownRegion(topology, options.region);
+    return topology;
+  } catch (error) {
+    const option = error instanceof RangeError ? "--region" : "--topology";
+    throw inputError(error, option);
+  }
+}
+
+async function openLog({ log }: PeerOptions, terminal: Terminal): Promise<JournalFile | null> {
+  if (log === undefined) return null;
+  try {
+    return await JournalFile.open(log, (reason) => terminal.error(`--log: ${reason}`));
+  } catch (error) {
+    throw inputError(error, "--log");
+  }
+}
+
+function createLog(log: JournalFile | null): void {
+  try {
+    log?.create();
+  } catch (error) {
+    throw inputError(error, "--log");
+  }
+}
+
+function defaultName(port: number): string {
+  return `${Deno.hostname().slice(0, 50)}-${port}`;
+}
+
+/** Records the start and end of each run in the `--log` file. */
+function recordRun(event: PeerEvent, log: JournalFile, terminal: Terminal): void {
+  if (event.type !== "started" && event.type !== "ended") return;
+  const { journal } = event;
+  if (event.type === "ended") {
+    if (journal !== null) log.end(journal, event.complete);
+  } else if (journal === null) {
+    terminal.warn("this run records no log, so nothing is added to the file in --log");
+  } else {
+    log.begin(event, journal);
+  }
+}
+
+function report(event: PeerEvent, terminal: Terminal): void {
+  switch (event.type) {
+    case "started": {
+      const { order, process, size, joins } = event;
+      terminal.event({ event: "started", order, process, peers: size });
+      const group = joins ? "which is asking to join" : `in a group of ${size}`;
+      terminal.print(`Running order ${order} as process ${process}, ${group}`);
+      return;
+    }
+    case "progress": {
+      const { order, multicast, delivered, slow } = event;
+      const why = slow.length === 0 ? "" : `, held up by ${nameList(slow)}`;
+      return terminal.progress(`${order}: ${multicast} multicast, ${delivered} delivered${why}`);
+    }
+    case "ended": {
+      const { complete } = event;
+      terminal.progress("");
+      terminal.event({ event: "ended", complete });
+      terminal.print(complete ? describeCompletion(event.order) : "The run was cut short");
+      return;
+    }
+    case "view": {
+      const { number, members, left } = event;
+      terminal.event({ event: "view", number, members, left });
+      const gone = left.map(({ name, why }) => ` without ${name}, ${DEPARTURES[why]}`);
+      terminal.print(`The group continues${gone.join(" and")}: ${members.join(", ")}`);
+      return;
+    }
+    case "halted": {
+      const { without } = event;
+      terminal.event({ event: "halted", without });
+      if (without.length > 0) terminal.print(`Too few are left without ${without.join(", ")}`);
+      return;
+    }
+    case "outside":
+      terminal.event({ event: "outside" });
+      terminal.print("The group has removed this process, which is trying to rejoin");
+      return;
+    case "refused":
+      terminal.warn(`refused to take part in a run: ${event.reason}`);
+      return;
+  }
+}
+
+const DEPARTURES = {
+  left: "which has left",
+  ended: "which has exited",
+  silent: "which was silent",
+} as const;
+
+function describeCompletion(order: string): string {
+  return order === "none" ? "The run has ended" : "Every process has delivered everything";
+}
+
+function reportRegistration(state: RegistrationState, terminal: Terminal): void {
+  if (state.type === "unreachable") terminal.warn(`${state.reason}; trying again`);
+  if (state.type === "replaced") {
+    terminal.error(`another process has replaced this one at the manager: ${state.by}`);
+  }
+}

@@ -1,0 +1,437 @@
+/** Runs the group protocol for one process in one run, on a real socket and a real clock. */
+
+import { DeliveryDigest } from "../../history/delivery_digest.ts";
+import { isLoopback } from "../../base/address.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { sum } from "../../base/sum.ts";
+import type { Load } from "../../multicast/wire/control_messages.ts";
+import { largerDatagramBytes, PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
+import { pause } from "../../os/pause.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { Payloads } from "./payload.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import { WallClock } from "../../os/wall_clock.ts";
+import { Workload, workloadRandom } from "../../multicast/protocol/workload.ts";
+import { Journal, type Recorder } from "../../history/journal.ts";
+import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
+import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
+import {
+  type ViewSyncEvent,
+  ViewSyncGroup,
+  type ViewSyncOutbox,
+} from "../../multicast/protocol/views/view_sync_group.ts";
+import {
+  collectGroupStats,
+  type GroupCounts,
+  type GroupStats,
+} from "../../multicast/protocol/views/group_stats.ts";
+import type { Member, MemberPath } from "../../multicast/protocol/views/view.ts";
+import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
+import { restoreDeliveries, saveDeliveries } from "./delivery_log.ts";
+import { GroupNetwork } from "../../multicast/host/group_network.ts";
+import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
+import { MemberLinks } from "./member_links.ts";
+
+/** The maximum number of multicasts in one turn of the event loop. */
+const MAX_MULTICASTS_PER_TURN = 512;
+
+/**
+ * The interval for measuring round trips, if the workload needs them and messages aren't
+ * acknowledged.
+ */
+const MEASURE_EVERY_MS: Millis = 1000;
+
+export interface GroupHostOptions extends Load {
+  /** Distinguishes this run's datagrams from others. */
+  readonly run: number;
+  readonly self: ProcessId;
+  /** All processes of the run, by number. Their hosts are IP literals. */
+  readonly members: readonly Member[];
+  /** The emulated link to each process; null for no emulation. */
+  readonly links: ((to: ProcessId) => LinkSpec) | null;
+  /**
+   * How long a member may be silent before the others remove it. Membership is fixed if this is
+   * omitted, if the order is `none`, or if there is no log to give to joiners.
+   *
+   * @default {Infinity}
+   */
+  readonly patienceMs?: Millis | undefined;
+  /**
+   * Whether all members support probes, side ports and notices. Implied by `failureTimeoutMs`.
+   *
+   * @default {false}
+   */
+  readonly probes?: boolean | undefined;
+  /**
+   * Whether the run has already started, so that this process has to request admission.
+   *
+   * @default {false}
+   */
+  readonly joins?: boolean | undefined;
+  /**
+   * Whether to keep running after the last own message, until {@linkcode GroupHost.stop}.
+   *
+   * @default {false}
+   */
+  readonly stays?: boolean | undefined;
+  /** Called on view changes and on loss of quorum. */
+  readonly onEvent?: (event: ViewSyncEvent) => void;
+  /** Detects the exit of other members. */
+  readonly liveness?: Pick<LivenessMonitor, "watch" | "unwatch">;
+  /**
+   * The datagram size between processes on one machine. Larger datagrams save system calls.
+   *
+   * @default {1232}
+   */
+  readonly loopbackBytes?: number;
+}
+
+/**
+ * One process in a run. It starts immediately and runs until it is closed, because others may still
+ * need it after it has delivered everything.
+ */
+export class GroupHost {
+  readonly #options: GroupHostOptions;
+  readonly #socket: DatagramSocket;
+  readonly #network: GroupNetwork;
+  readonly #links: MemberLinks;
+  readonly #group: ViewSyncGroup;
+  readonly #payloads: Payloads;
+  readonly #workload: Workload;
+  /** Whether the membership may change. */
+  readonly #hasViewChanges: boolean;
+  readonly #completed = Promise.withResolvers<void>();
+  readonly #recorder: Recorder;
+  readonly #sentBefore: { readonly datagrams: number; readonly bytes: number };
+  readonly #clock = new WallClock();
+  readonly #startedAt: Millis = performance.now();
+  #now: Millis = this.#startedAt;
+  /** `#now` on the wall clock. */
+  #at: Millis = this.#clock.at(this.#now);
+  readonly #timer = new WakeUpTimer(() => this.endTurn());
+  readonly #closing = new AbortController();
+  #measureAt: Millis = Infinity;
+  #stays: boolean;
+  #isComplete = false;
+  /** The number of this process's own messages that it has delivered. */
+  #ownDelivered = 0;
+  /** The number of deliveries that came by state transfer, recorded with the next view. */
+  #restored = 0;
+
+  /** This process's events; null if no log is kept. */
+  readonly journal: Journal | null;
+  /** Replaces the journal if no log is kept; otherwise null. */
+  readonly digest: DeliveryDigest | null;
+  /** The number of deliveries whose payload differs from what the sender multicast. */
+  corrupted = 0;
+  /** The unreachable members, while the group has no quorum; otherwise empty. */
+  blockedBy: readonly ProcessId[] = [];
+
+  /** @throws {RangeError} if the group is larger than 200 processes. */
+  constructor(options: GroupHostOptions, socket: DatagramSocket) {
+    const { run, self, members, order, payloadBytes, links, seed, log } = options;
+    const size = members.length;
+    if (size > MAX_GROUP_SIZE) {
+      throw new RangeError(`A group has at most ${MAX_GROUP_SIZE} processes, not ${size}`);
+    }
+    const pathBytes = socket.payloadCapacity(PATH_DATAGRAM_BYTES);
+    const loopbackBytes = socket.payloadCapacity(options.loopbackBytes ?? PATH_DATAGRAM_BYTES);
+    const isLocal = members.every(({ host }) => isLoopback(host));
+    const isOneMachine = isLocal && links === null;
+    const maxDatagramBytes = isOneMachine ? loopbackBytes : pathBytes;
+    // Older members would count probes as malformed.
+    const { probes = options.patienceMs !== undefined } = options;
+    const supportsProbes = probes && maxDatagramBytes === pathBytes;
+    const largerDatagrams = !supportsProbes
+      ? []
+      : isLocal
+      ? [loopbackBytes]
+      : largerDatagramBytes(members[self]!.host).map((bytes) => socket.payloadCapacity(bytes));
+    this.#options = options;
+    this.#socket = socket;
+    this.#sentBefore = { ...socket.counts };
+    this.#hasViewChanges = options.patienceMs !== undefined && order !== "none" && log;
+    this.#stays = this.#hasViewChanges && options.stays === true;
+    this.#links = new MemberLinks(
+      {
+        run,
+        seed,
+        self,
+        members,
+        links,
+        // Older members don't support side ports, and on one machine they don't help.
+        roundTripMs: (id) => supportsProbes ? this.#roundTripMs(id) : null,
+      },
+      socket,
+    );
+    this.#network = new GroupNetwork({
+      order,
+      maxDatagramBytes,
+      send: (...datagram) => this.#links.send(...datagram),
+      accepts: (from, message) => this.#accepts(from, message),
+    });
+    this.#payloads = new Payloads(payloadBytes);
+    this.#workload = new Workload(options, workloadRandom(seed, self));
+    if (order === "none" && options.outstanding !== null) this.#measureAt = -Infinity;
+    // Reserve two events per message: each one is received and delivered everywhere.
+    this.journal = log ? Journal.withCapacity(self, 2 * size * options.messages) : null;
+    this.digest = log ? null : new DeliveryDigest(self, size);
+    this.#recorder = (this.journal ?? this.digest)!;
+    const { fragmentBytes } = this.#network;
+    const failureTimeoutMs = this.#hasViewChanges ? options.patienceMs! : Infinity;
+    this.#group = new ViewSyncGroup(
+      members[self]!,
+      {
+        order,
+        fragmentBytes,
+        failureTimeoutMs,
+        datagramBytes: maxDatagramBytes,
+        largerDatagrams,
+        ...(isOneMachine ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
+      },
+      this.#outbox(),
+    );
+    if (options.joins) this.#group.join(members, run);
+    else this.#group.create(run, members, this.#now);
+    socket.scheduleTurn();
+  }
+
+  /** A read-only view of the protocol state. */
+  get group(): Readonly<
+    Pick<
+      ViewSyncGroup,
+      "state" | "waitingFor" | "multicastCount" | "deliveredCount" | "retransmitted"
+    >
+  > {
+    return this.#group;
+  }
+
+  /** Returns the group's stats, including the counts from earlier runs. */
+  stats(before: GroupCounts): GroupStats {
+    return collectGroupStats(this.#group, before);
+  }
+
+  /** The paths to the other members. */
+  get paths(): MemberPath[] {
+    return this.#group.paths.map(({ to, path }) => ({
+      to,
+      path: this.#network.withDatagramSize(path),
+    }));
+  }
+
+  /** Resolves when this process knows that every member has delivered everything. */
+  get completed(): Promise<void> {
+    return this.#completed.promise;
+  }
+
+  /** Whether every member has delivered everything. */
+  get complete(): boolean {
+    return this.#isComplete;
+  }
+
+  /** The number of invalid datagrams and frames. */
+  get malformed(): number {
+    return this.#network.malformed;
+  }
+
+  /** Datagrams sent in this run. */
+  get datagrams(): number {
+    return this.#socket.counts.datagrams - this.#sentBefore.datagrams;
+  }
+
+  /** Bytes in the datagrams sent in this run. */
+  get bytes(): number {
+    return this.#socket.counts.bytes - this.#sentBefore.bytes;
+  }
+
+  /** How far the machine's clock has jumped during this run, because it was set or the machine
+   * slept; 0 if it hasn't. */
+  get clockJumpMs(): Millis {
+    return this.#clock.aheadMs + this.#clock.backMs;
+  }
+
+  /** Called when no more faults are planned, so that the run can end after the last own message. */
+  stop(): void {
+    this.#stays = false;
+    this.#socket.scheduleTurn();
+  }
+
+  /** Drops all traffic from and to these processes for `ms`. */
+  cut(from: readonly ProcessId[], ms: Millis): void {
+    this.#links.cut(from, ms);
+  }
+
+  /** Called when a member has closed its connection, and its port refuses new ones. */
+  suspect(member: Member): Promise<void> {
+    return this.#afterLinkDelay(member, () => this.#group.suspect(member));
+  }
+
+  /** Called when the local kernel has proved that a member's process has exited. */
+  end(member: Member): Promise<void> {
+    return this.#afterLinkDelay(member, () => this.#group.markDead(member));
+  }
+
+  /** Delays a crash notification by the emulated link's latency, as a real network would. */
+  async #afterLinkDelay(member: Member, notify: () => void): Promise<void> {
+    const { signal } = this.#closing;
+    const delayMs = this.#links.exitDetectionMs(member);
+    if (delayMs > 0) await pause(delayMs, signal);
+    if (signal.aborted || !this.#hasViewChanges) return;
+    notify();
+    this.#socket.scheduleTurn();
+  }
+
+  /** Leaves the run. The journal or digest remains available. */
+  close(): void {
+    this.#closing.abort();
+    this.#options.liveness?.unwatch();
+    this.#links.close();
+    this.#timer.stop();
+  }
+
+  /** Handles a datagram. Datagrams of other runs are ignored. */
+  receive(bytes: Uint8Array): void {
+    if (this.#closing.signal.aborted || this.#links.receive(bytes)) return;
+    this.#updateClock();
+    this.#network.receive(bytes, this.#group, this.#now);
+  }
+
+  /** Runs the work that is due, and sets the timer for the next deadline. */
+  endTurn(): void {
+    if (this.#closing.signal.aborted) return;
+    this.#updateClock();
+    // Deliver first and multicast afterwards, so that acknowledgements are piggybacked.
+    const isDue = this.#group.deadline <= this.#now;
+    if (isDue) this.#group.advance(this.#now);
+    if (this.#multicastDue() || isDue) this.#group.tick(this.#now);
+    if (!this.#isComplete && this.#group.complete) {
+      this.#isComplete = true;
+      this.#completed.resolve();
+    }
+    this.#schedule();
+  }
+
+  #roundTripMs(id: number): Millis | null {
+    return this.#group.paths.find(({ to }) => to.id === id)?.path.roundTripMs ?? null;
+  }
+
+  #updateClock(): void {
+    this.#now = performance.now();
+    this.#at = this.#clock.at(this.#now);
+  }
+
+  /**
+   * Filters incoming traffic. A finished process is handing over its log, so it ignores join
+   * requests.
+   */
+  #accepts(from: Member, message: ViewMessage | null): boolean {
+    if (this.#links.isCut(from)) return false;
+    if (message === null) return true;
+    const isOver = this.#isComplete && message.body.type === "join";
+    return this.#hasViewChanges && message.group === this.#options.run && !isOver;
+  }
+
+  // --- the group
+
+  #outbox(): ViewSyncOutbox {
+    const network = this.#network;
+    return {
+      open: (...channel) => network.open(...channel),
+      close: (run) => network.close(run),
+      sendViewMessage: (to, message) => {
+        // Older members don't support views.
+        if (this.#hasViewChanges) network.sendViewMessage(to, message);
+      },
+      multicasted: (seq, time, sizeBytes) => {
+        this.#recorder.multicast(seq, time, this.#at, sizeBytes);
+      },
+      received: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#at),
+      deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
+      save: () => saveDeliveries(this.journal!),
+      restore: (state) => this.#restore(state),
+      onEvent: (event) => this.#handleEvent(event),
+    };
+  }
+
+  #deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
+    if (sender === this.#options.self) {
+      // Without a total order, a process delivers its own messages immediately. After an exclusion
+      // they are delivered again, so skip those.
+      if (this.#hasViewChanges && seq <= this.#ownDelivered) return;
+      this.#ownDelivered = seq;
+      this.#workload.delivered(this.#now, this.#group.roundTripMs);
+    }
+    this.#recorder.deliver(sender, seq, time, this.#at);
+    if (!this.#payloads.check(sender, seq, payload)) this.corrupted++;
+  }
+
+  /** Applies a state transfer: the deliveries that this process missed. */
+  #restore(state: Uint8Array): void {
+    const restoredCounts = restoreDeliveries(this.journal!, state);
+    this.#restored = sum(restoredCounts);
+    const restoredOwn = restoredCounts[this.#options.self]!;
+    this.#ownDelivered += restoredOwn;
+    for (let i = restoredOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);
+  }
+
+  #handleEvent(event: ViewSyncEvent): void {
+    if (!this.#hasViewChanges) return;
+    if (event.type !== "view" || event.number > 1) this.#options.onEvent?.(event);
+    if (event.type === "halted") this.blockedBy = event.from.map(({ id }) => id);
+    if (event.type !== "view") return;
+    this.#options.liveness?.watch(this.#options.run, this.#group.self, event.members);
+    if (this.#isComplete) return; // The log is being handed over.
+    this.journal!.view({
+      after: this.journal!.length,
+      restored: this.#restored,
+      number: event.number,
+      members: event.members.map(({ id }) => id),
+      left: event.left.map(({ member, why }) => ({ process: member.id, why })),
+      since: this.#at - (this.#now - Math.max(event.since, this.#startedAt)),
+      at: this.#at,
+    });
+    this.#restored = 0;
+  }
+
+  // --- the workload
+
+  /**
+   * Multicasts the messages that are due, as far as flow control allows. Returns whether it sent
+   * any.
+   */
+  #multicastDue(): boolean {
+    const group = this.#group;
+    if (!group.ready) return false;
+    this.#workload.begin(this.#now);
+    if (this.#measureAt <= this.#now && this.#workload.left > 0) {
+      group.measureRoundTrips(this.#now);
+      this.#measureAt = this.#now + MEASURE_EVERY_MS;
+    }
+    let count = 0;
+    while (
+      this.#workload.nextAt <= this.#now && group.writable && !this.#socket.isCongested &&
+      count < MAX_MULTICASTS_PER_TURN
+    ) {
+      this.#workload.take(this.#now);
+      const payload = this.#payloads.make(this.#options.self, group.multicastCount + 1);
+      group.multicast(payload, this.#now);
+      count++;
+    }
+    if (this.#workload.left === 0 && !this.#stays && group.state === "running") {
+      group.stop(this.#now);
+      count++;
+    }
+    return count > 0;
+  }
+
+  #schedule(): void {
+    const nextMulticast = this.#group.writable ? this.#workload.nextAt : Infinity;
+    const at = Math.min(this.#group.deadline, nextMulticast);
+    if (at <= this.#now) {
+      this.#socket.scheduleTurn();
+    } else {
+      this.#timer.set(at, this.#now);
+    }
+  }
+}

@@ -1,0 +1,209 @@
+/**
+ * Transfers a journal from a peer to the comparison server, either after the run or streamed during
+ * it. Each event is sent once, in journal order, and each view follows the events that precede it.
+ *
+ * The columns are split into `log` messages of at most {@linkcode MAX_LOG_EVENTS} events, about 240
+ * kB each. They are sent in their memory layout, which is little-endian on every platform that Deno
+ * supports, so no object is allocated per event.
+ */
+
+import type { Journal } from "../../history/journal.ts";
+import type { Millis } from "../../base/process.ts";
+import {
+  type Log,
+  MAX_LOG_EVENTS,
+  MAX_PAYLOAD_BYTES,
+  type ViewInstalled,
+} from "../../multicast/wire/control_messages.ts";
+
+/** The interval for streaming new events during the run. */
+const LIVE_INTERVAL_MS: Millis = 100;
+
+/** The part of a connection that a transfer uses. */
+export interface LogReceiver {
+  /**
+   * Sends a message, and resolves to false if the connection ends first. The caller may modify the
+   * message once this returns.
+   */
+  send(message: Log | ViewInstalled): Promise<boolean>;
+}
+
+export class JournalTransfer {
+  readonly #journal: Journal;
+  readonly #receiver: LogReceiver;
+  /** The numbers of events and views sent so far. */
+  #sent = 0;
+  #sentViews = 0;
+
+  constructor(journal: Journal, receiver: LogReceiver) {
+    this.#journal = journal;
+    this.#receiver = receiver;
+  }
+
+  /**
+   * Streams new events periodically, until `events` have been sent or `stop` is called. Skips an
+   * interval while the previous batch is still being sent.
+   */
+  stream(events: number): { stop(): void } {
+    if (events === 0) return { stop() {} };
+    let isSending = false;
+    const timer = setInterval(async () => {
+      if (isSending) return;
+      isSending = true;
+      await this.#sendUpTo(events);
+      isSending = false;
+      if (this.#sent >= events) clearInterval(timer);
+    }, LIVE_INTERVAL_MS);
+    return { stop: () => clearInterval(timer) };
+  }
+
+  /** Sends everything not yet sent. The journal must no longer grow.
+   *
+   * @returns False if the connection ended first. */
+  async sendRest(): Promise<boolean> {
+    for (const part of this.#unsent()) if (!await this.#receiver.send(part)) return false;
+    return true;
+  }
+
+  /** Queues all current events before the journal can grow, and waits until they are sent. */
+  async #sendUpTo(events: number): Promise<void> {
+    let last: Promise<boolean> | undefined;
+    for (const part of this.#unsent(events)) last = this.#receiver.send(part);
+    await last;
+  }
+
+  /** Yields the unsent events and views, up to event number `until`. */
+  *#unsent(until = Infinity): Generator<Log | ViewInstalled> {
+    for (;;) {
+      const view = this.#journal.views[this.#sentViews];
+      const end = Math.min(until, view?.after ?? Infinity);
+      for (const chunk of journalChunks(this.#journal, this.#sent, end)) {
+        this.#sent += chunk.kind.length;
+        yield chunk;
+      }
+      if (view === undefined || this.#sent < view.after) return;
+      this.#sentViews++;
+      yield { type: "view", ...view };
+    }
+  }
+}
+
+/** Limits for validating a received journal. */
+export interface JournalLimits {
+  /** The number of processes; senders must be below it. */
+  readonly processes: number;
+  /** The maximum number of events, so that a peer can't exhaust the server's memory. */
+  readonly maxEvents: number;
+}
+
+/**
+ * Yields the events in `[first, last)` in chunks. The chunks are views of the journal's memory, so
+ * nothing may be appended while they are in use.
+ */
+export function* journalChunks(
+  journal: Journal,
+  first = 0,
+  last = Infinity,
+): Generator<Log> {
+  const { kind, sender, seq, time, at, size } = journal.columns();
+  const end = Math.min(last, kind.length);
+  for (let from = first; from < end; from += MAX_LOG_EVENTS) {
+    const to = Math.min(from + MAX_LOG_EVENTS, end);
+    yield {
+      type: "log",
+      kind: kind.subarray(from, to),
+      sender: bytesOf(sender.subarray(from, to)),
+      seq: bytesOf(seq.subarray(from, to)),
+      time: bytesOf(time.subarray(from, to)),
+      at: bytesOf(at.subarray(from, to)),
+      size: bytesOf(size.subarray(from, to)),
+    };
+  }
+}
+
+/**
+ * Validates a received chunk, and appends either all its events or none.
+ *
+ * @throws {TypeError} naming the invalid column and event.
+ */
+export function appendChunk(journal: Journal, chunk: Log, limits: JournalLimits): void {
+  const { kind } = chunk;
+  if (journal.length + kind.length > limits.maxEvents) {
+    throw new TypeError(`A log must not have more than ${limits.maxEvents} events`);
+  }
+  const sender = new Uint32Array(column(chunk, "sender", 4));
+  const seq = new Uint32Array(column(chunk, "seq", 4));
+  const time = new Float64Array(column(chunk, "time", 8));
+  const at = new Float64Array(column(chunk, "at", 8));
+  const size = new Int32Array(column(chunk, "size", 4));
+
+  for (let i = 0; i < kind.length; i++) {
+    if (kind[i]! > 2) throw invalid("kind", i, "0, 1 or 2");
+    if (sender[i]! >= limits.processes) throw invalid("sender", i, `below ${limits.processes}`);
+    if (kind[i] === 0 && sender[i] !== journal.process) {
+      throw invalid("sender", i, `${journal.process}: the process itself multicast`);
+    }
+    if (seq[i] === 0) throw invalid("seq", i, "counted from 1");
+    if (!isClock(time[i]!)) throw invalid("time", i, "a logical time from 0 to 2^53 - 1, or NaN");
+    if (!isTime(at[i]!)) throw invalid("at", i, "milliseconds since the epoch, or NaN");
+    if (size[i]! < -1 || size[i]! > MAX_PAYLOAD_BYTES) {
+      throw invalid("size", i, `from -1 to ${MAX_PAYLOAD_BYTES}`);
+    }
+  }
+  for (let i = 0; i < kind.length; i++) {
+    journal.append(kind[i]!, sender[i]!, seq[i]!, time[i]!, at[i]!, size[i]!);
+  }
+}
+
+/**
+ * Validates and appends a received view.
+ *
+ * @throws {TypeError} naming the invalid field.
+ */
+export function appendView(
+  journal: Journal,
+  { type: _, ...view }: ViewInstalled,
+  { processes }: Pick<JournalLimits, "processes">,
+): void {
+  if (view.after !== journal.length) {
+    throw new TypeError(`Field after must be ${journal.length}: so many events came before it`);
+  }
+  if (view.restored > view.after) throw new TypeError("Field restored must not exceed after");
+  const named = [...view.members, ...view.left.map(({ process }) => process)];
+  if (named.some((process) => process >= processes)) {
+    throw new TypeError(`Field members must have numbers below ${processes}`);
+  }
+  journal.view(view);
+}
+
+function bytesOf(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
+  return new Uint8Array(column.buffer, column.byteOffset, column.byteLength);
+}
+
+/**
+ * Copies a column's bytes, because a typed array needs alignment and the message doesn't guarantee
+ * it.
+ */
+function column(chunk: Log, name: "sender" | "seq" | "time" | "at" | "size", width: number) {
+  const bytes = chunk[name];
+  if (bytes.length !== chunk.kind.length * width) {
+    throw new TypeError(
+      `Column ${name} has ${bytes.length} bytes, but ${chunk.kind.length} events need ` +
+        `${chunk.kind.length * width}`,
+    );
+  }
+  return new Uint8Array(bytes).buffer;
+}
+
+function isClock(time: number): boolean {
+  return Number.isNaN(time) || (Number.isSafeInteger(time) && time >= 0);
+}
+
+function isTime(at: number): boolean {
+  // A year has 3e10 ms: the bound is far beyond any clock, and keeps sums of times exact enough.
+  return Number.isNaN(at) || (at >= 0 && at <= Number.MAX_SAFE_INTEGER);
+}
+
+function invalid(column: string, event: number, expected: string): TypeError {
+  return new TypeError(`Column ${column} of event ${event} must be ${expected}`);
+}

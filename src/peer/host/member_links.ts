@@ -1,0 +1,118 @@
+/** The links from one process of a run to the others: addresses, link emulation, and partitions. */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
+import { LinkEmulator } from "../../net/emulation/link_emulator.ts";
+import { leastDelayMs, type LinkSpec } from "../../net/emulation/link_spec.ts";
+import type { Member } from "../../multicast/protocol/views/view.ts";
+import { PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
+import { SidePorts } from "./side_ports.ts";
+
+export interface MemberLinksOptions {
+  readonly run: number;
+  readonly seed: number;
+  readonly self: ProcessId;
+  /** Indexed by process number. The hosts are IP literals. */
+  readonly members: readonly Member[];
+  /** The emulated link to each member; null for no emulation. */
+  readonly links: ((to: ProcessId) => LinkSpec) | null;
+  /** Returns the minimum round-trip time to a member, or null if it is unknown. */
+  readonly roundTripMs: (id: number) => Millis | null;
+}
+
+type Socket = Pick<DatagramSocket, "send" | "sendFromAll" | "openSidePorts">;
+
+export class MemberLinks {
+  readonly #options: MemberLinksOptions;
+  readonly #socket: Socket;
+  readonly #sidePorts: SidePorts;
+  readonly #emulator: LinkEmulator | null;
+  readonly #addresses = new Map<number, Deno.NetAddr>();
+  /** Maps each member to the original process whose emulated links it uses. */
+  readonly #slots = new Map<number, ProcessId>();
+  /**
+   * The datagrams that may use side ports. The rest, including repairs, must arrive even if those
+   * ports are blocked.
+   */
+  readonly #forAll = new WeakSet<Uint8Array>();
+  /** The end time of the cut to each member. */
+  readonly #cuts = new Map<number, Millis>();
+
+  constructor(options: MemberLinksOptions, socket: Socket) {
+    const { run, seed, self, members, links, roundTripMs } = options;
+    this.#options = options;
+    this.#socket = socket;
+    const addressOf = (id: number) => this.#addresses.get(id);
+    this.#sidePorts = new SidePorts(
+      { run, self: members[self]!.id, socket, addressOf, roundTripMs },
+    );
+    for (const member of members) this.#add(member);
+    this.#emulator = links === null ? null : new LinkEmulator({
+      seed,
+      process: self,
+      transmit: this.#transmit,
+      areConstant: true,
+      links: (to) => links(this.#slots.get(to)!),
+    });
+  }
+
+  /** Sends a datagram, whose bytes must not change afterwards. */
+  send(to: Member, datagram: Uint8Array, isForAll = false): void {
+    if (!this.#addresses.has(to.id)) this.#add(to);
+    if (this.isCut(to)) return;
+    if (isForAll) this.#forAll.add(datagram);
+    const { members, self } = this.#options;
+    const isSelf = to.id === members[self]!.id;
+    if (this.#emulator === null || isSelf) this.#transmit(to.id, datagram);
+    else this.#emulator.send(to.id, datagram);
+  }
+
+  /** Handles a side-port datagram and returns true; returns false for any other datagram. */
+  receive(datagram: Uint8Array): boolean {
+    return datagram[0] === PROBE_FIRST_BYTE && this.#sidePorts.receive(datagram, performance.now());
+  }
+
+  /** Drops all traffic from and to these processes for `ms`. */
+  cut(from: readonly ProcessId[], ms: Millis): void {
+    for (const process of from) this.#cuts.set(process, performance.now() + ms);
+  }
+
+  isCut({ id }: Member): boolean {
+    return this.#cuts.size > 0 && this.#cutMs(id) > 0;
+  }
+
+  /**
+   * Returns how long it would take to detect a member's exit: one delay for the closed connection,
+   * and a round trip for the refused one.
+   */
+  exitDetectionMs(member: Member): Millis {
+    const { links } = this.#options;
+    const slot = this.#slots.get(member.id);
+    const delayMs = links === null || slot === undefined ? 0 : 3 * leastDelayMs(links(slot));
+    return this.#cutMs(member.id) + delayMs;
+  }
+
+  close(): void {
+    this.#emulator?.close();
+  }
+
+  #cutMs(id: number): Millis {
+    return Math.max(0, (this.#cuts.get(id) ?? 0) - performance.now());
+  }
+
+  /** A restarted process has the same name, and so takes over its predecessor's links. */
+  #add({ id, name, host: hostname, port }: Member): void {
+    const { members } = this.#options;
+    const former = id < members.length ? id : members.findIndex((member) => member.name === name);
+    this.#slots.set(id, former === -1 ? id % members.length : former);
+    this.#addresses.set(id, { transport: "udp", hostname, port });
+  }
+
+  readonly #transmit = (to: number, datagram: Uint8Array): void => {
+    const address = this.#addresses.get(to)!;
+    if (!this.#forAll.has(datagram)) return this.#socket.send(datagram, address);
+    const length = datagram.length;
+    const port = this.#sidePorts.choose(to, address, length, performance.now());
+    this.#socket.send(datagram, port, true);
+  };
+}

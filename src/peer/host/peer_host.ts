@@ -1,0 +1,512 @@
+/**
+ * A peer: a UDP socket for multicasts, and a TCP control port on which comparison servers start
+ * runs and fetch journals.
+ */
+
+import type { Journal } from "../../history/journal.ts";
+import { isThrottled } from "../../base/path_state.ts";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import {
+  type ControlReply,
+  decodeControlRequest,
+  type ReportedPath,
+  type Start,
+} from "../../multicast/wire/control_messages.ts";
+import { loopbackDatagramBytes } from "../../net/datagram_sizes.ts";
+import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { GroupHost } from "./group_host.ts";
+import type { GroupTraffic } from "../../multicast/host/group_network.ts";
+import { JournalTransfer } from "./journal_transfer.ts";
+import { LivenessMonitor } from "../../multicast/host/liveness.ts";
+import { LoadMeter } from "../../os/process_load.ts";
+import { machineId } from "./machine_id.ts";
+import { crashSelf, pauseSelf } from "./self_faults.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
+import { RunOwner } from "./run_owner.ts";
+import { buildLinks, type LinkSource, minDelays, ownRegion } from "./run_links.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
+import { isIPv6 } from "../../net/resolve.ts";
+import { resolveReachable } from "../../net/tcp_client.ts";
+import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
+import type { ViewSyncEvent } from "../../multicast/protocol/views/view_sync_group.ts";
+import type { Member } from "../../multicast/protocol/views/view.ts";
+
+/** The interval of progress reports to the comparison server. */
+const PROGRESS_INTERVAL_MS: Millis = 250;
+
+/** Only every Nth progress report includes the paths, which change slowly. */
+const PATHS_EVERY = 4;
+
+/**
+ * A control connection that sends no request within this time is closed, so that idle connections
+ * don't use up the connection limit.
+ */
+const REQUEST_TIMEOUT_MS: Millis = 10_000;
+
+export type PeerEvent =
+  | {
+    readonly type: "started";
+    /** The run's number, the same at all its processes. */
+    readonly run: number;
+    readonly order: Order;
+    readonly process: ProcessId;
+    /** This process's name in the group. */
+    readonly name: string;
+    readonly size: number;
+    /** Whether the group is already running, so that this process has to be admitted. */
+    readonly joins: boolean;
+    /** Grows until the run has ended; null if the run keeps no log. */
+    readonly journal: Journal | null;
+  }
+  | {
+    readonly type: "ended";
+    readonly order: Order;
+    readonly complete: boolean;
+    /** Null if the run keeps no log. */
+    readonly journal: Journal | null;
+  }
+  | {
+    /** Emitted a few times per second during a run. */
+    readonly type: "progress";
+    readonly order: Order;
+    /** Messages multicast and delivered so far. */
+    readonly multicast: number;
+    readonly delivered: number;
+    /** The members that limit this process's sending rate, themselves or through their network. */
+    readonly slow: readonly string[];
+  }
+  | { readonly type: "refused"; readonly reason: string }
+  | GroupEvent;
+
+/** A membership event during a run. Processes are identified by name. */
+export type GroupEvent =
+  /** A new view. */
+  | {
+    readonly type: "view";
+    readonly number: number;
+    readonly members: readonly string[];
+    readonly left: readonly { readonly name: string; readonly why: "left" | "ended" | "silent" }[];
+  }
+  /** The group has no quorum without these members; an empty list means that it has resumed. */
+  | { readonly type: "halted"; readonly without: readonly string[] }
+  /** The group has excluded this process, which is trying to rejoin. */
+  | { readonly type: "outside" };
+
+/** The state of a peer's current group, and its totals over all runs. */
+export interface PeerStats extends GroupStats, GroupTraffic {
+  /** The numbers of runs that finished, and that were cut short. */
+  readonly completeRuns: number;
+  readonly incompleteRuns: number;
+}
+
+export interface PeerHostOptions extends LinkSource {
+  /** The UDP address for multicasts; port 0 means any port. */
+  readonly listen: Address;
+  /** The TCP port for control; 0 for any. */
+  readonly controlPort: number;
+  /** Authenticates other processes. By default all are accepted. */
+  readonly authenticator?: Authenticator | undefined;
+  readonly onEvent?: (event: PeerEvent) => void;
+}
+
+/** The run in progress. */
+interface CurrentRun {
+  readonly host: GroupHost;
+  /** The journal's transfer; null if the run keeps no log. */
+  readonly transfer: JournalTransfer | null;
+  readonly order: Order;
+  readonly owner: RunOwner;
+  /** Measures whether this process keeps up with the run. */
+  readonly load: LoadMeter;
+  /** Resolves when the comparison server cuts the run short. */
+  readonly cut: PromiseWithResolvers<void>;
+  /** Resolves when the run is released. */
+  readonly released: PromiseWithResolvers<void>;
+}
+
+export class PeerHost implements DatagramHandler {
+  readonly #options: PeerHostOptions;
+  readonly #quit = Promise.withResolvers<void>();
+  #socket!: DatagramSocket;
+  #server!: TcpServer;
+  readonly #liveness: LivenessMonitor;
+  #machine = "";
+  #run: CurrentRun | null = null;
+
+  /** The totals of finished runs. */
+  #totals = EMPTY_GROUP_STATS;
+  #malformed = 0;
+  #completeRuns = 0;
+  #incompleteRuns = 0;
+
+  /** The number of datagrams that arrived between runs. */
+  strays = 0;
+
+  /**
+   * Opens both ports.
+   *
+   * @throws {Error} with a one-line message that names the address, if that fails.
+   */
+  static async open(options: PeerHostOptions): Promise<PeerHost> {
+    const peer = new PeerHost(options);
+    const { listen, controlPort, authenticator } = options;
+    peer.#machine = await machineId();
+    // If both ports have the same number, liveness connections share the control port.
+    const isShared = controlPort !== 0 && controlPort === listen.port;
+    peer.#socket = isShared
+      ? await DatagramSocket.open(listen, peer, authenticator)
+      : await peer.#liveness.open(listen, peer);
+    try {
+      const control = { host: listen.host, port: controlPort };
+      peer.#server = await TcpServer.listen(control, (connection) => peer.#serve(connection), {
+        authenticator,
+      });
+    } catch (error) {
+      await peer.#liveness.close();
+      await peer.#socket.close();
+      throw error;
+    }
+    return peer;
+  }
+
+  private constructor(options: PeerHostOptions) {
+    this.#options = options;
+    this.#liveness = new LivenessMonitor({
+      onSuspect: (member) => void this.#run?.host.suspect(member),
+      onExit: (member) => void this.#run?.host.end(member),
+      authenticator: options.authenticator,
+    });
+  }
+
+  /** The UDP address for multicasts. */
+  get udp(): Address {
+    return this.#socket.address;
+  }
+
+  /** The TCP control address. */
+  get control(): Address {
+    return this.#server.address;
+  }
+
+  /** The number of control connections that sent invalid data. */
+  get malformedConnections(): number {
+    return this.#server.counters.malformed;
+  }
+
+  get stats(): PeerStats {
+    const host = this.#run?.host;
+    return {
+      ...host?.stats(this.#totals) ?? this.#totals,
+      ...this.#socket.counts,
+      malformed: this.#malformed + (host?.malformed ?? 0),
+      completeRuns: this.#completeRuns,
+      incompleteRuns: this.#incompleteRuns,
+    };
+  }
+
+  /** Resolves when a comparison server asks this process to exit. */
+  get quit(): Promise<void> {
+    return this.#quit.promise;
+  }
+
+  /** Resolves when no run is in progress. */
+  async untilIdle(): Promise<void> {
+    while (this.#run !== null) await this.#run.released.promise;
+  }
+
+  /** Leaves the run and closes both ports. */
+  async close(): Promise<void> {
+    this.#release();
+    await this.#server.close();
+    await this.#liveness.close();
+    await this.#socket.close();
+  }
+
+  // --- DatagramHandler
+
+  /** @ignore */
+  receive(bytes: Uint8Array, from: Deno.NetAddr): void {
+    if (bytes[0] === PROBE_FIRST_BYTE && this.#reply(bytes, from)) return;
+    if (this.#run === null) this.strays++;
+    else this.#run.host.receive(bytes);
+  }
+
+  /** @ignore */
+  endTurn(): void {
+    this.#run?.host.endTurn();
+  }
+
+  /** Answers a path probe and returns true; returns false for any other datagram. */
+  #reply(bytes: Uint8Array, from: Deno.NetAddr): boolean {
+    const reply = answerProbe(bytes);
+    if (reply !== null) this.#socket.send(reply, from);
+    return reply !== null;
+  }
+
+  // --- control
+
+  async #serve(connection: TcpConnection): Promise<void> {
+    const timer = setTimeout(() => connection.close(), REQUEST_TIMEOUT_MS);
+    try {
+      for await (const message of connection) {
+        clearTimeout(timer);
+        const run = this.#run?.owner.connection === connection ? this.#run : null;
+        run?.owner.heard();
+        let request;
+        try {
+          request = decodeControlRequest(message);
+        } catch (error) {
+          const { message: reason } = error as Error;
+          await connection.send({ type: "error", reason } satisfies ControlReply);
+          return await connection.reject(reason);
+        }
+        switch (request.type) {
+          case "start":
+            await this.#start(request, connection);
+            break;
+          case "finish":
+            run?.cut.resolve();
+            break;
+          case "release":
+            if (run !== null) this.#release();
+            break;
+          case "alive":
+            break;
+          case "crash":
+            if (run !== null) await this.#crash(run);
+            break;
+          case "pause":
+            if (run !== null) pauseSelf(request.ms);
+            break;
+          case "cut":
+            run?.host.cut(request.from, request.ms);
+            break;
+          case "stop":
+            run?.host.stop();
+            break;
+          case "quit":
+            this.#quit.resolve();
+            return;
+          case "watch":
+            return await this.#liveness.hold(connection, request);
+        }
+      }
+    } finally {
+      clearTimeout(timer);
+      // The comparison server has disconnected, so its run is over.
+      if (this.#run?.owner.connection === connection) this.#release();
+    }
+  }
+
+  async #start(start: Start, connection: TcpConnection): Promise<void> {
+    if (this.#run?.owner.connection === connection) this.#release();
+    let host: GroupHost;
+    let links: ReturnType<typeof buildLinks>;
+    let load: LoadMeter;
+    try {
+      const loopbackBytes = await loopbackDatagramBytes(
+        (this.#options.authenticator?.seal ?? null) !== null,
+      );
+      const members = await this.#resolveMembers(start);
+      load = await LoadMeter.start();
+      // Another comparison server may start a run during any of these waits.
+      while (this.#run !== null) await this.#leaveAbandoned(this.#run);
+      const regions = start.members.map(({ region }) => region);
+      links = buildLinks(this.#options, start.process, regions);
+      const { process: self } = start;
+      const liveness = this.#liveness;
+      const onGroupEvent = (event: ViewSyncEvent) => this.#options.onEvent?.(toPeerEvent(event));
+      host = new GroupHost(
+        {
+          ...start,
+          // The wire field keeps its released name.
+          patienceMs: start.patienceMs,
+          self,
+          members,
+          links,
+          loopbackBytes,
+          liveness,
+          onEvent: onGroupEvent,
+        },
+        this.#socket,
+      );
+    } catch (error) {
+      const reason = (error as Error).message;
+      this.#options.onEvent?.({ type: "refused", reason });
+      await connection.send({ type: "refused", reason } satisfies ControlReply);
+      return;
+    }
+    const { order, process, members: { [process]: self, length: size } } = start;
+    const run: CurrentRun = {
+      host,
+      transfer: host.journal === null ? null : new JournalTransfer(host.journal, connection),
+      order,
+      owner: new RunOwner(connection, start.silenceMs),
+      load,
+      cut: Promise.withResolvers(),
+      released: Promise.withResolvers(),
+    };
+    this.#run = run;
+    this.#options.onEvent?.({
+      type: "started",
+      run: start.run,
+      order,
+      process,
+      name: self!.name,
+      size,
+      joins: start.joins === true,
+      journal: host.journal,
+    });
+    await connection.send(
+      {
+        type: "accepted",
+        machine: this.#machine,
+        region: ownRegion(this.#options, process),
+        delaysMs: minDelays(links, process, size),
+        hearsAlive: true,
+        plays: true,
+      } satisfies ControlReply,
+    );
+    void this.#report(run, start.liveEvents ?? 0);
+  }
+
+  /**
+   * Reports progress until the run ends, and then sends the journal. The first `liveEvents` events
+   * are streamed during the run.
+   */
+  async #report(run: CurrentRun, liveEvents: number): Promise<void> {
+    const { host, transfer, owner: { connection: owner } } = run;
+    const live = transfer?.stream(liveEvents);
+    let reports = 0;
+    const timer = setInterval(() => {
+      const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
+        host.group;
+      const { blockedBy } = host;
+      owner.send({
+        type: "progress",
+        state,
+        multicast,
+        delivered,
+        waitingFor,
+        ...(blockedBy.length === 0 ? {} : { haltedBy: blockedBy }),
+        ...(++reports % PATHS_EVERY === 0 ? reportPaths(run) : {}),
+      });
+      const slow = host.paths.filter(({ path }) => isThrottled(path))
+        .map(({ to }) => to.name);
+      const { order } = run;
+      this.#options.onEvent?.({ type: "progress", order, multicast, delivered, slow });
+    }, PROGRESS_INTERVAL_MS);
+    try {
+      await Promise.race([host.completed, run.cut.promise]);
+    } finally {
+      clearInterval(timer);
+      live?.stop();
+    }
+    const { complete } = host;
+    if (complete) this.#completeRuns++;
+    else this.#incompleteRuns++;
+    const waitingFor = complete ? [] : host.group.waitingFor;
+    const ports = [this.udp.port, ...this.#socket.sidePorts];
+    const paths = reportPaths(run);
+    const load = run.load.read(ports);
+    // If the run was cut short, leave the group now: the journal must not grow during the transfer.
+    if (!complete) host.close();
+    this.#options.onEvent?.({ type: "ended", order: run.order, complete, journal: host.journal });
+    if (this.#run !== run) return; // The connection is gone, so the journal is no longer needed.
+    if (transfer !== null && !await transfer.sendRest()) return;
+    await owner.send(
+      {
+        type: "end",
+        complete,
+        waitingFor,
+        datagrams: host.datagrams,
+        bytes: host.bytes,
+        malformed: host.malformed,
+        corrupted: host.corrupted,
+        retransmitted: host.group.retransmitted,
+        digest: host.digest?.summary() ?? null,
+        clockJumpMs: host.clockJumpMs,
+        ...paths,
+        ...await load,
+      } satisfies ControlReply,
+    );
+  }
+
+  /** Simulates a crash, after sending the journal so far to the comparison server. */
+  async #crash({ host, transfer }: CurrentRun): Promise<void> {
+    host.close();
+    await transfer?.sendRest();
+    crashSelf();
+  }
+
+  /**
+   * Releases a run whose comparison server is gone.
+   *
+   * @throws {Error} if that server is still alive.
+   */
+  async #leaveAbandoned(run: CurrentRun): Promise<void> {
+    if (!await run.owner.isGone()) throw new Error("It takes part in another run");
+    run.owner.connection.close();
+    if (this.#run === run) this.#release();
+  }
+
+  #release(): void {
+    const { multicast, delivered, resent, malformed } = this.stats;
+    this.#totals = { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
+    this.#malformed = malformed;
+    this.#run?.owner.release();
+    this.#run?.host.close();
+    this.#run?.cut.resolve();
+    this.#run?.released.resolve();
+    this.#run = null;
+  }
+
+  /** Resolves the members' addresses for this socket's IP version. */
+  async #resolveMembers(start: Start): Promise<Member[]> {
+    const family = isIPv6(this.udp.host) ? 6 : 4;
+    return await Promise.all(start.members.map(async ({ name, udp }, process) => {
+      const member = { id: process, incarnation: 0, name, port: udp.port };
+      const isSelf = process === start.process;
+      if (!isSelf && (isUnspecified(udp.host) || udp.port === 0)) {
+        throw new Error(`Process ${process} (${name}) has no usable address ${formatAddress(udp)}`);
+      }
+      try {
+        return { ...member, host: await resolveReachable(udp, family) };
+      } catch (error) {
+        // A process never sends to itself, and only joiners learn this address.
+        if (isSelf) return { ...member, host: this.udp.host };
+        throw error;
+      }
+    }));
+  }
+}
+
+/**
+ * Returns the paths to the others. With the order `none` there are no acknowledgements to measure
+ * them by.
+ */
+function reportPaths({ host, order }: CurrentRun): { paths?: readonly ReportedPath[] } {
+  if (order === "none") return {};
+  return {
+    paths: host.paths.map(({ to: { id: to }, path }) => {
+      // Lost retransmissions count too, so the rate can exceed 1.
+      return { to, ...path, lostRate: Math.min(1, path.lostRate) };
+    }),
+  };
+}
+
+function toPeerEvent(event: ViewSyncEvent): GroupEvent {
+  const toNames = (members: readonly Member[]) => members.map(({ name }) => name);
+  if (event.type === "outside") return event;
+  if (event.type === "halted") return { type: "halted", without: toNames(event.from) };
+  const { type, number, members, left } = event;
+  return {
+    type,
+    number,
+    members: toNames(members),
+    left: left.map(({ member: { name }, why }) => ({ name, why })),
+  };
+}

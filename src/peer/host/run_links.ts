@@ -1,0 +1,65 @@
+/** Builds one process's emulated links for a run from the topology, the regions and `--link`. */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import {
+  combineLinks,
+  isPerfect,
+  leastDelayMs,
+  type LinkSpec,
+  PERFECT_LINK,
+} from "../../net/emulation/link_spec.ts";
+import { knownRegion, regionOf, type Topology } from "../../net/emulation/topology.ts";
+
+/** A process's link emulation settings. */
+export interface LinkSource {
+  /** Delays between regions; null for none. */
+  readonly topology: Topology | null;
+  /** This process's region; null to have one assigned in turn. */
+  readonly region: string | null;
+  /** Overrides the topology for all links; null for no override. */
+  readonly link: Partial<LinkSpec> | null;
+}
+
+/** Returns the region of process `self`, or null if it has none. */
+export function ownRegion({ topology, region }: LinkSource, self: ProcessId): string | null {
+  return region ?? (topology === null ? null : regionOf(topology, self));
+}
+
+/**
+ * Returns the minimum one-way delay to each member, with null for the process itself. Returns null
+ * if no link has a delay.
+ */
+export function minDelays(
+  links: ((to: ProcessId) => LinkSpec) | null,
+  self: ProcessId,
+  processes: number,
+): (Millis | null)[] | null {
+  if (links === null) return null;
+  const delays = Array.from(
+    { length: processes },
+    (_, to) => to === self ? null : leastDelayMs(links(to)),
+  );
+  return delays.some((delay) => delay !== null && delay > 0) ? delays : null;
+}
+
+/**
+ * Returns the links from process `self` to the others, or null if there is nothing to emulate.
+ *
+ * @param regions The members' own regions, by number; null for those without one.
+ * @throws {RangeError} if a member's region is not in the topology.
+ */
+export function buildLinks(
+  source: LinkSource,
+  self: ProcessId,
+  regions: readonly (string | null)[],
+): ((to: ProcessId) => LinkSpec) | null {
+  const { topology, link } = source;
+  const specs = regions.map((region, p) => {
+    const base = topology === null ? PERFECT_LINK : topology.link(
+      knownRegion(topology, source.region ?? regionOf(topology, self)),
+      knownRegion(topology, region ?? regionOf(topology, p)),
+    );
+    return combineLinks(base, link ?? {});
+  });
+  return specs.every(isPerfect) ? null : (to) => specs[to]!;
+}

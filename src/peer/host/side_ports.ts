@@ -1,0 +1,143 @@
+/**
+ * Side ports: extra UDP sockets that add receive buffer space for long paths.
+ *
+ * Datagrams that arrive while a process is descheduled or collecting garbage are lost unless they
+ * fit in the socket's receive buffer. The runtime can't enlarge that buffer, and Linux's default of
+ * 212,992 bytes holds only 92 datagrams of 1452 bytes, because the kernel counts its own overhead.
+ * So a process opens more sockets on request, each with its own buffer. It replies from all of them
+ * to open firewalls, and senders use the ports that they can reach.
+ *
+ * Nearby members don't use side ports: their data in flight fits in one buffer, and spreading
+ * datagrams over ports reorders them.
+ */
+
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
+import type { Millis } from "../../base/process.ts";
+import { decodePorts, encodePorts } from "../../multicast/wire/port_datagram.ts";
+
+/** Members with a shorter round trip are nearby. A busy member may seem farther away at first. */
+const FAR_MS: Millis = 20;
+
+/** Smaller datagrams, such as acknowledgements, always use the main port. */
+const SMALL_BYTES = 300;
+
+/**
+ * The bytes sent to one port before moving to the next. A smaller value would cause more
+ * reordering.
+ */
+const TURN_BYTES = 20_000;
+
+/** Under load, ports are probed at the first interval, and a reply is trusted for the second. */
+const PROBE_INTERVAL_MS: Millis = 1000;
+const TRUSTED_MS: Millis = 2500;
+
+export interface SidePortsOptions {
+  readonly run: number;
+  /** This member's ID. */
+  readonly self: number;
+  readonly socket: Pick<DatagramSocket, "send" | "sendFromAll" | "openSidePorts">;
+  /** Returns a member's main address, or undefined for an unknown ID. */
+  readonly addressOf: (id: number) => Deno.NetAddr | undefined;
+  /** Returns the minimum round-trip time to a member, or null if it is unknown. */
+  readonly roundTripMs: (id: number) => Millis | null;
+}
+
+interface Port {
+  readonly address: Deno.NetAddr;
+  askedAt: Millis;
+  answeredAt: Millis;
+}
+
+/** The known side ports of a member. */
+interface Ports {
+  side: readonly Port[];
+  /** The round-robin position, its port (null for the main port), and the bytes left for it. */
+  turn: number;
+  port: Port | null;
+  leftBytes: number;
+  askAt: Millis;
+}
+
+/** Manages this process's side ports, and tracks those of the members that it sends to. */
+export class SidePorts {
+  readonly #options: SidePortsOptions;
+  readonly #members = new Map<number, Ports>();
+
+  constructor(options: SidePortsOptions) {
+    this.#options = options;
+  }
+
+  /** Chooses the destination of the next datagram for a member, whose main port is at `address`. */
+  choose(to: number, address: Deno.NetAddr, bytes: number, now: Millis): Deno.NetAddr {
+    if (bytes < SMALL_BYTES) return address;
+    let ports = this.#members.get(to);
+    if (ports === undefined) {
+      ports = { side: [], turn: 0, port: null, leftBytes: TURN_BYTES, askAt: -Infinity };
+      this.#members.set(to, ports);
+    }
+    ports.leftBytes -= bytes;
+    if (ports.leftBytes <= 0) this.#turn(to, address, ports, now);
+    return ports.port !== null && isOpen(ports.port, now) ? ports.port.address : address;
+  }
+
+  /** Handles a side-port message and returns true; returns false for any other datagram. */
+  receive(datagram: Uint8Array, now: Millis): boolean {
+    const message = decodePorts(datagram);
+    if (message === null) return false;
+    const { run, self, socket, addressOf } = this.#options;
+    const { from, port, ports } = message;
+    const address = addressOf(from);
+    if (message.run !== run || from === self || address === undefined) return true;
+    if (ports === null) {
+      const answer = encodePorts({ run, from: self, port, ports: socket.openSidePorts() });
+      if (port === addressOf(self)?.port) socket.sendFromAll(answer, address);
+      else socket.send(answer, address);
+    } else this.#handleReply(from, address, port, ports, now);
+    return true;
+  }
+
+  #turn(to: number, address: Deno.NetAddr, ports: Ports, now: Millis): void {
+    if (now >= ports.askAt) {
+      ports.askAt = now + PROBE_INTERVAL_MS;
+      if ((this.#options.roundTripMs(to) ?? 0) >= FAR_MS) this.#ask(address);
+      else ports.side = [];
+    }
+    const open = ports.side.filter((port) => isOpen(port, now));
+    ports.turn = (ports.turn + 1) % (open.length + 1);
+    ports.port = open[ports.turn - 1] ?? null;
+    ports.leftBytes = TURN_BYTES;
+  }
+
+  #handleReply(
+    from: number,
+    address: Deno.NetAddr,
+    port: number,
+    side: readonly number[],
+    now: Millis,
+  ): void {
+    const ports = this.#members.get(from);
+    if (ports === undefined) return;
+    const known = ports.side.find((sidePort) => sidePort.address.port === port);
+    if (known !== undefined) known.answeredAt = now;
+    if (port !== address.port) return;
+    ports.side = side.map((number) =>
+      ports.side.find((sidePort) => sidePort.address.port === number) ??
+        { address: { ...address, port: number }, askedAt: -Infinity, answeredAt: -Infinity }
+    );
+    for (const sidePort of ports.side) {
+      // The same reply arrives from every port, so don't probe again for each copy.
+      if (now < sidePort.askedAt + PROBE_INTERVAL_MS / 2) continue;
+      sidePort.askedAt = now;
+      this.#ask(sidePort.address);
+    }
+  }
+
+  #ask(address: Deno.NetAddr): void {
+    const { run, self, socket } = this.#options;
+    socket.send(encodePorts({ run, from: self, port: address.port, ports: null }), address);
+  }
+}
+
+function isOpen({ answeredAt }: Port, now: Millis): boolean {
+  return now < answeredAt + TRUSTED_MS;
+}

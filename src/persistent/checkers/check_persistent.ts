@@ -1,0 +1,99 @@
+/**
+ * Checks a history of persistent multicast: what the coordinator stored, what it acknowledged to
+ * senders, and what the participants logged. `logs.ts` checks the logs, and `td_rule.ts` checks
+ * which member gets which message.
+ */
+
+import type { PersistentHistory } from "../history/persistent_history.ts";
+import { checkLogs } from "./logs.ts";
+import { checkPace } from "./pace.ts";
+import { checkRequestOrder } from "./request_order.ts";
+import { checkTdRule } from "./td_rule.ts";
+import { checkGroupTime, checkLeaders } from "./leader_terms.ts";
+import { Timelines } from "../history/timelines.ts";
+import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
+
+/** Returns at most one violation per property. */
+export function checkPersistent(history: PersistentHistory): PersistentViolation[] {
+  const timelines = new Timelines(history.events);
+  const found = [
+    checkDurable(history, timelines),
+    checkSequence(history, timelines),
+    ...checkLogs(history, timelines),
+    ...checkTdRule(history, timelines),
+    checkRequestOrder(history),
+    checkPace(history),
+    checkLeaders(history),
+    checkGroupTime(history),
+  ];
+  return PERSISTENT_PROPERTIES.flatMap((property) =>
+    found.find((violation) => violation?.property === property) ?? []
+  );
+}
+
+/**
+ * Checks the sequence of each timeline: numbers have no gaps, each request is stored once, and
+ * times match the clock and never decrease.
+ */
+function checkSequence(
+  { events, members }: PersistentHistory,
+  timelines: Timelines,
+): PersistentViolation | null {
+  const seqByRequest = new Map<string, number>();
+  let last = { seq: 0, at: -Infinity };
+  for (const [index, event] of events.entries()) {
+    if (event.event === "restored") {
+      const kept = timelines.at(index).inherited.filter((each) => each.event === "stored");
+      seqByRequest.clear();
+      for (const { sender, request, seq } of kept) seqByRequest.set(`${sender} ${request}`, seq);
+      last = kept.at(-1) ?? { seq: 0, at: -Infinity };
+    }
+    if (event.event === "deleted" && event.hasLostAnswers) {
+      for (const [key, seq] of seqByRequest) {
+        if (event.first <= seq && seq <= event.last) seqByRequest.delete(key);
+      }
+    }
+    if (event.event !== "stored") continue;
+    const { seq, at, handledAt, sender, request } = event;
+    const key = `${sender} ${request}`;
+    const name = `message ${seq} of ${members[sender]}`;
+    const otherSeq = seqByRequest.get(key);
+    if (otherSeq !== undefined) {
+      const witness = `${name} is also stored as message ${otherSeq}`;
+      return { ...violationAt("once", witness, seq), otherSeq };
+    }
+    seqByRequest.set(key, seq);
+    if (seq !== last.seq + 1) {
+      const witness = `${name} follows message ${last.seq}`;
+      return { ...violationAt("order", witness, seq), otherSeq: last.seq };
+    }
+    if (at < last.at) {
+      return violationAt("order", `${name} has time ${at}, and the one before it ${last.at}`, seq);
+    }
+    if (at !== handledAt) {
+      return violationAt("order", `${name} has time ${at}, but the clock showed ${handledAt}`, seq);
+    }
+    last = event;
+  }
+  return null;
+}
+
+/** Checks that every acknowledged message is stored under the acknowledged number. */
+function checkDurable(
+  { events, members }: PersistentHistory,
+  timelines: Timelines,
+): PersistentViolation | null {
+  for (const event of events) {
+    if (event.event !== "acknowledged") continue;
+    const { member, request, seq } = event;
+    const messages = timelines.withSeq(seq);
+    if (messages.some((message) => message.sender === member && message.request === request)) {
+      continue;
+    }
+    const problem = messages.length === 0 ? "is not stored" : "is a different one";
+    const name = members[member];
+    const witness = `${name} was told that its message is number ${seq}, which ${problem}`;
+    return violationAt("durable", witness, seq);
+  }
+  return null;
+}

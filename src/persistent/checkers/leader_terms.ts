@@ -1,0 +1,58 @@
+/**
+ * Checks the additional guarantees of replicated coordinators: only the latest leader replies, and
+ * the group's time advances like real time.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type { PersistentHistory } from "../history/persistent_history.ts";
+import type { PersistentProperty, PersistentViolation } from "./verdict.ts";
+
+/** An upper bound on the rounding error of clocks. */
+const ROUNDING_MS: Millis = 0.01;
+
+/**
+ * Checks that no leader replied to a request that arrived after its term had ended, because its
+ * state may be stale by then.
+ */
+export function checkLeaders({ terms = [] }: PersistentHistory): PersistentViolation | null {
+  for (const [i, { leader, answered }] of terms.entries()) {
+    const next = terms[i + 1];
+    if (next === undefined || answered === null || answered.arrivedAt <= next.storedAt) continue;
+    const what = answered.what === "status" ? "a request for the status" : "a request";
+    const witness = `coordinator ${leader} answered ${what} that arrived ` +
+      `${Math.ceil(answered.arrivedAt - next.storedAt)} ms after coordinator ${next.leader} had ` +
+      "taken over";
+    return violationAtTime("leader", witness, answered.arrivedAt);
+  }
+  return null;
+}
+
+/**
+ * Checks that a new leader continues the last group time that it heard, to within the round trip of
+ * that reply. It may be further ahead if leaders that it didn't hear were, because time in the
+ * store never decreases.
+ */
+export function checkGroupTime({ terms = [] }: PersistentHistory): PersistentViolation | null {
+  for (const [i, { leader, storedAt, aheadMs, heard }] of terms.entries()) {
+    if (heard === null) continue;
+    const { term, roundTripMs } = heard;
+    const heardMs = terms[term]!.aheadMs;
+    const unheard = terms.slice(term + 1, i).map(({ aheadMs }) => aheadMs);
+    const maxAheadMs = Math.max(heardMs + roundTripMs, ...unheard) + ROUNDING_MS;
+    if (aheadMs >= heardMs - roundTripMs - ROUNDING_MS && aheadMs <= maxAheadMs) continue;
+    const jump = `${aheadMs > heardMs ? "ahead" : "back"} by ` +
+      `${Math.ceil(Math.abs(aheadMs - heardMs))} ms`;
+    const witness = `the group's time jumped ${jump} when coordinator ${leader} took over, which ` +
+      `had heard it within ${Math.ceil(roundTripMs)} ms`;
+    return violationAtTime("time", witness, storedAt);
+  }
+  return null;
+}
+
+function violationAtTime(
+  property: PersistentProperty,
+  witness: string,
+  at: Millis,
+): PersistentViolation {
+  return { property, witness, place: { message: null, processes: [], at } };
+}

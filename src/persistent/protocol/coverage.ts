@@ -1,0 +1,75 @@
+/** The coverage points that simulation campaigns of persistent multicast must reach. */
+
+import { CoveragePoint } from "../../base/coverage.ts";
+
+/** Coverage points in the coordinator and the participant. */
+export const PERSISTENT_COVERAGE_POINTS = {
+  // Requests.
+  duplicateRequest: new CoveragePoint("a duplicate request got the same answer"),
+  answersForgotten: new CoveragePoint("old answers were pruned"),
+  batchFailed: new CoveragePoint("the store failed, and a batch was rolled back"),
+  takeOverRefused: new CoveragePoint("a process was prevented from replacing a live one"),
+  replacedRefused: new CoveragePoint("a process that had been replaced was refused"),
+  sessionlessRefused: new CoveragePoint(
+    "an old process was prevented from disconnecting a live one",
+  ),
+  fenced: new CoveragePoint("a request with an outdated fencing token was refused"),
+  // Restores.
+  restoreNoticed: new CoveragePoint("a participant's log showed that the store had been restored"),
+  readmitted: new CoveragePoint("a member that a restore had removed was readmitted"),
+  revivedRemoved: new CoveragePoint("a member that a restore had revived was removed again"),
+  deletedSkipped: new CoveragePoint(
+    "a member skipped messages that had been deleted from the store",
+  ),
+  // Members.
+  returnedInTime: new CoveragePoint("a member reconnected within td"),
+  returnedLate: new CoveragePoint("a member reconnected after td, and missed messages"),
+  moved: new CoveragePoint("a member moved to a new address"),
+  suspected: new CoveragePoint("a member's heartbeats timed out"),
+  markedOffline: new CoveragePoint("a silent online member was marked offline"),
+  pruned: new CoveragePoint("messages were pruned"),
+  prunedPast: new CoveragePoint("messages that a silent member hadn't received were pruned"),
+  pauseDetected: new CoveragePoint("the coordinator detected that it had been paused"),
+  // Connections.
+  silentDropped: new CoveragePoint("a silent delivery connection was closed"),
+  openedTooLate: new CoveragePoint("a delivery connection opened after its session had ended"),
+  slowestRetry: new CoveragePoint("the reconnection backoff reached its maximum"),
+  windowFull: new CoveragePoint("a member's window was full"),
+  readFromStore: new CoveragePoint(
+    "a member was so far behind that messages were read from the store",
+  ),
+  recentForgotten: new CoveragePoint("cached messages were evicted"),
+  // Participants.
+  repeatedDropped: new CoveragePoint("a participant dropped duplicate messages"),
+  attemptRefused: new CoveragePoint("a participant refused a connection for another session"),
+  linkReplaced: new CoveragePoint("a new connection replaced a participant's open one"),
+  stateCorrected: new CoveragePoint("a participant corrected its state from the coordinator's"),
+} as const satisfies Readonly<Record<string, CoveragePoint>>;
+
+/** Coverage points in the coordinators of a replicated store. */
+export const REPLICATION_COVERAGE_POINTS = {
+  raceLost: new CoveragePoint(
+    "a coordinator tried to take over, and another one had written first",
+  ),
+  leaderReplaced: new CoveragePoint("a leader found out that another coordinator had taken over"),
+  leaderSteppedDown: new CoveragePoint("a leader couldn't reach the stream, and stepped down"),
+  replicaPaused: new CoveragePoint("a coordinator detected that it had been paused"),
+  appendAckLost: new CoveragePoint(
+    "an entry turned out to be stored although its acknowledgement was lost",
+  ),
+  batchCut: new CoveragePoint("a batch was split into several entries"),
+  bisected: new CoveragePoint("an entry was searched for in the stream"),
+  purged: new CoveragePoint("entries were deleted from the stream"),
+  reopened: new CoveragePoint(
+    "a coordinator was so far behind that it restarted from the checkpoint",
+  ),
+  trimNoticed: new CoveragePoint("a leader detected that entries had been deleted externally"),
+  deletionRecorded: new CoveragePoint(
+    "a leader recorded that messages were missing from the stream",
+  ),
+  restoreRecorded: new CoveragePoint(
+    "a coordinator found that the stream had lost its latest state",
+  ),
+  recreated: new CoveragePoint("a deleted stream was created again"),
+  compacted: new CoveragePoint("a leader compacted a stream that was full"),
+} as const satisfies Readonly<Record<string, CoveragePoint>>;

@@ -1,0 +1,133 @@
+/**
+ * The leader's background maintenance of its store: it keeps the bucket up to date, purges unneeded
+ * entries, and compensates for entries that were deleted externally.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
+import { type Checkpoint, isLater } from "./entries.ts";
+import type { EntryStream, StreamContext } from "./entry_stream.ts";
+import type { Ledger } from "./ledger.ts";
+import type { ReplicatedLog } from "./replicated_log.ts";
+import type { StoreSpace } from "./store_space.ts";
+import { call, catchFailure, type CheckpointKey, MissingFailure, type Task } from "./tasks.ts";
+
+export interface MaintenanceContext extends StreamContext {
+  readonly ledger: Ledger;
+  readonly stream: EntryStream;
+  readonly log: ReplicatedLog;
+  readonly space: StoreSpace;
+  /** Reports damage or its repair to the operator. */
+  warn(reason: string): void;
+}
+
+/**
+ * The maintenance during one term. It is safe even after a takeover, because the new leader needs
+ * no entry that this one doesn't.
+ */
+export class StoreMaintenance {
+  readonly #context: MaintenanceContext;
+  /** The bucket is known to have the roster as of this entry. */
+  #savedIndex = 0;
+  /** Turns don't wait for the bucket while it is failing. */
+  #isBucketFailing = false;
+  /** When the bucket was first found missing, or null while it exists. */
+  #missingSince: Millis | null = null;
+  /** The stream's bounds at the last check for lost messages. */
+  #checkedFirst = 1;
+  #holes: number | null = null;
+
+  constructor(context: MaintenanceContext) {
+    this.#context = context;
+  }
+
+  /**
+   * Copies a roster change to the bucket before it is acknowledged. The change then survives if its
+   * entry is trimmed from the stream, which an append wouldn't detect.
+   */
+  *saveRoster(): Task<void> {
+    if (this.#isBucketFailing || this.#context.ledger.rosterIndex <= this.#savedIndex) return;
+    this.#isBucketFailing = (yield* catchFailure(this.#saveLatest())) !== null;
+  }
+
+  /**
+   * Runs one round of maintenance. Returns false if the stream doesn't appear to end with this
+   * term's latest entry.
+   *
+   * @throws {StreamFailure} If the stream is unavailable.
+   */
+  *run(): Task<boolean> {
+    const { stream, ledger, log, space, warn } = this.#context;
+    const { index } = ledger.position;
+    const { first, last, holes } = yield* stream.bounds();
+    if (last < index || last > ledger.position.index || first > ledger.position.index) return false;
+    if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isNearlyFull) {
+      REPLICATION_COVERAGE_POINTS.trimNoticed.hit();
+      warn("entries have been deleted from the stream: storing the members again");
+      log.requestSnapshot(holes > 0 ? Infinity : first);
+    }
+    this.#holes = holes;
+    space.check(first);
+    if (first > this.#checkedFirst) yield* log.checkOldest();
+    this.#checkedFirst = Math.max(this.#checkedFirst, first);
+    const checkpoint = yield* this.#updateBucket();
+    if (checkpoint !== undefined && checkpoint.index > first) yield* this.#purge(checkpoint, first);
+    return true;
+  }
+
+  /** Updates the bucket. Returns a checkpoint that the bucket is known to have reached, if any. */
+  *#updateBucket(): Task<Checkpoint | undefined> {
+    const { ledger, log, limits, now, warn } = this.#context;
+    const checkpoint = ledger.checkpoint(log.answersBefore);
+    try {
+      const isSaved = checkpoint !== undefined && (yield* saveCheckpoint("checkpoint", checkpoint));
+      yield* this.#saveLatest();
+      this.#isBucketFailing = false;
+      this.#missingSince = null;
+      return isSaved ? checkpoint : undefined;
+    } catch (error) {
+      if (!(error instanceof MissingFailure)) throw error;
+      if (this.#missingSince === null) warn(`${error.message}: it will be created again`);
+      this.#missingSince ??= now();
+      if (now() - this.#missingSince < limits.recreateMs) return undefined;
+      yield* call("create", {});
+      yield* this.#saveLatest();
+      this.#isBucketFailing = false;
+      return undefined;
+    }
+  }
+
+  /** Tries twice, because a conflict is usually with this leader's own maintenance. */
+  *#saveLatest(): Task<void> {
+    const { state } = this.#context.ledger;
+    if ((yield* saveCheckpoint("latest", state)) || (yield* saveCheckpoint("latest", state))) {
+      this.#savedIndex = Math.max(this.#savedIndex, state.index);
+    }
+  }
+
+  /** The stream keeps a snapshot, so that it can be read without the bucket. */
+  *#purge(checkpoint: Checkpoint, first: number): Task<void> {
+    const { stream, ledger, log, space } = this.#context;
+    const { index, lastSeq, prunedUpTo } = ledger.position;
+    const needed = lastSeq === 0
+      ? index
+      : yield* stream.find((mark) => mark.lastSeq > prunedUpTo, index);
+    const unneeded = Math.min(checkpoint.index, needed);
+    if (unneeded > space.snapshotIndex) log.requestSnapshot();
+    const before = Math.min(unneeded, space.snapshotIndex);
+    if (before <= Math.max(1, first)) return;
+    REPLICATION_COVERAGE_POINTS.purged.hit();
+    this.#checkedFirst = before;
+    yield* call("purge", { before });
+    space.check(before);
+  }
+}
+
+/**
+ * Stores a checkpoint unless the bucket has a later one. Returns false after a conflicting write.
+ */
+export function* saveCheckpoint(key: CheckpointKey, checkpoint: Checkpoint): Task<boolean> {
+  const stored = yield* call("getCheckpoint", { key });
+  if (stored !== null && !isLater(checkpoint, stored.checkpoint)) return true;
+  return yield* call("putCheckpoint", { key, checkpoint, revision: stored?.revision ?? 0 });
+}

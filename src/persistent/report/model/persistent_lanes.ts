@@ -1,0 +1,178 @@
+/**
+ * Lays out a persistent multicast run as timeline lanes: the coordinator first, then the
+ * participants. Doesn't use the DOM.
+ */
+
+import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
+import {
+  type LocatedViolation,
+  locateViolations,
+  violationMarks,
+  violationRules,
+} from "../../../report/model/lanes/violation_marks.ts";
+import { otherFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
+import {
+  bar,
+  type LaneBar,
+  type LaneItems,
+  type LaneLine,
+  type LaneMark,
+} from "../../../report/model/lanes/lane_items.ts";
+import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
+
+/** The name of the top lane. */
+export const COORDINATOR = "coordinator";
+
+/**
+ * Returns everything that the timeline draws.
+ *
+ * @param selected The index of the selected message, or null.
+ */
+export function persistentLanes(
+  report: PersistentReport,
+  selected: number | null,
+  onSelect: (message: number) => void,
+): LaneItems {
+  const { members, faults, durationMs, periods, messages, healedAt } = report;
+  const violations = persistentViolations(report);
+  const related = new Set(
+    violations.filter(({ message }) => message === selected).map(({ property }) =>
+      report.otherSeqs[property]
+    ),
+  );
+  const isHighlighted = (message: number) =>
+    selected === null || selected === message || related.has(messages[message]!.seq);
+  return {
+    lanes: [COORDINATOR, ...members],
+    bars: [
+      ...otherFaults(faults, COORDINATOR, 0, durationMs),
+      ...processFaults(faults, members, (member) => member + 1, durationMs),
+      ...periods.flatMap((period) => periodBars(period, report)),
+    ],
+    marks: [
+      ...messages.flatMap((message, i) =>
+        messageMarks(message, report, isHighlighted(i)).map((mark) => ({
+          ...mark,
+          onSelect: () => onSelect(i),
+          rank: paintOrder(mark, selected === i),
+        }))
+      ).sort((a, b) => a.rank - b.rank),
+      ...violationMarks(violations, (member) => member + 1),
+    ],
+    lines: deliveryLines(messages[selected ?? -1]),
+    rules: [
+      ...phaseRules(healedAt),
+      ...faults.filter(({ kind }) => kind === "restore" || kind === "deletion")
+        .map(({ at, kind }) => ({ at, label: kind })),
+      ...violationRules(violations),
+    ],
+  };
+}
+
+/** Returns the violations that can be located on the timeline. */
+export function persistentViolations({ run, messages }: PersistentReport): LocatedViolation[] {
+  return locateViolations(
+    run,
+    messages.map(({ seq, key = String(seq), storedAt, deliveries }) => ({
+      key,
+      sentAt: storedAt,
+      arrivals: deliveries,
+    })),
+  );
+}
+
+/**
+ * Returns the paint order. The selected message is painted on top. Late deliveries are painted
+ * above immediate ones, which are more numerous.
+ */
+function paintOrder({ symbol }: LaneMark, isSelected: boolean): number {
+  return (isSelected ? 2 : 0) + (symbol === "diamond" ? 1 : 0);
+}
+
+/**
+ * Returns the bars for one period. An offline period has up to two: the part whose messages the
+ * member never gets, then the part whose messages it gets later.
+ */
+function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBar[] {
+  const { member, state, from, to, missesUntil } = period;
+  const lane = member + 1;
+  const tip = `${members[member]} was ${state} for ${formatSpan(to - from)}\n` +
+    `${formatAt(from)} to ${formatAt(to)}`;
+  const color = processColor(member);
+  if (state === "online") {
+    const extent = { top: 0.26, bottom: 0.74 };
+    return [bar({ kind: state, lane, from, to, ...extent, fill: color, opacity: 0.42, tip })];
+  }
+  const until = missesUntil ?? from;
+  const missed = bar({
+    kind: "missed",
+    lane,
+    from,
+    to: until,
+    top: 0.475,
+    bottom: 0.525,
+    fill: "var(--muted)",
+    tip: `${tip}\nnever gets what is sent ${
+      until < to ? `before ${formatAt(until)}` : "meanwhile"
+    }`,
+  });
+  const kept = bar({
+    kind: "kept",
+    lane,
+    from: until,
+    to,
+    top: 0.42,
+    bottom: 0.58,
+    fill: "var(--bg)",
+    stroke: "var(--fg)",
+    tip: `${tip}\ngets what is sent ${until > from ? `from ${formatAt(until)} on` : "meanwhile"}`,
+  });
+  return [...(from < until ? [missed] : []), ...(until < to ? [kept] : [])];
+}
+
+/** Marks when the message was stored and when each member delivered it. */
+function messageMarks(
+  { seq, sender, text, storedAt, deliveries }: MulticastMessage,
+  { members, immediateMs }: PersistentReport,
+  isHighlighted: boolean,
+): LaneMark[] {
+  const label = `message ${seq} of ${members[sender]}${
+    text === "" ? "" : `: ${text.slice(0, 40)}`
+  }`;
+  const color = (member: number) => isHighlighted ? processColor(member) : "var(--line)";
+  return [
+    {
+      lane: 0,
+      at: storedAt,
+      // The vertical position shows the sender, in the same order as the lanes below.
+      y: 0.16 + 0.68 * (sender + 0.5) / members.length,
+      symbol: "tick",
+      isFilled: true,
+      color: color(sender),
+      tip: `${label}\nstored at ${formatAt(storedAt)}`,
+    },
+    ...deliveries.map(([member, at]): LaneMark => {
+      const isImmediate = at - storedAt <= immediateMs;
+      return {
+        lane: member + 1,
+        at,
+        y: 0.5,
+        symbol: isImmediate ? "circle" : "diamond",
+        isFilled: isImmediate,
+        color: isHighlighted ? "var(--fg)" : "var(--line)",
+        tip: `${members[member]} got ${label}\n${formatAt(at)}, after ${formatSpan(at - storedAt)}`,
+      };
+    }),
+  ];
+}
+
+/** Returns a line from the coordinator to each member that delivered the message. */
+function deliveryLines(message: MulticastMessage | undefined): LaneLine[] {
+  if (message === undefined) return [];
+  return message.deliveries.map(([member, at]) => ({
+    fromLane: 0,
+    toLane: member + 1,
+    from: message.storedAt,
+    to: at,
+  }));
+}

@@ -1,0 +1,50 @@
+/**
+ * The coordinator side of the simulation, as participants and faults see it: one coordinator with a
+ * file, or several on a replicated store.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type { TermRecord } from "../history/persistent_history.ts";
+import type { MemberView } from "../protocol/coordinator.ts";
+import type { Request } from "../protocol/messages.ts";
+import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+
+/** The coordinators and their store. */
+export interface CoordinatorGroup {
+  /** The leader's view of the members; null if there is no leader. */
+  readonly members: MemberView[] | null;
+  /** The number of open delivery connections. */
+  readonly openLinks: number;
+  /** Why the coordinators haven't settled yet; null if they have. */
+  readonly unsettled: string | null;
+  /** The terms so far, if the coordinators are replicated. */
+  readonly terms?: readonly TermRecord[];
+
+  /** Starts all processes. */
+  start(): void;
+  /** Accepts a participant's connection. Returns null if that coordinator isn't running. */
+  accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null;
+  /** Asks a coordinator for the status. There may be no reply. */
+  status(coordinator: number, onAnswer: (members: readonly MemberView[]) => void): void;
+
+  /** Crashes a coordinator, now or at one of its next steps. */
+  crash(): void;
+  /** Pauses a coordinator for a while. */
+  sleep(): void;
+  /** Makes writes to the store fail for a while. */
+  failStore(): void;
+  /** Chooses a coordinator as the target of a network fault. */
+  pick(): number;
+  /**
+   * Called when a firewall rejects a coordinator's connections until `until`, possibly including
+   * the one to its store.
+   */
+  rejected?(coordinator: number, until: Millis): void;
+  /**
+   * Called when a coordinator's machine gets a new address. Participants reach it by name, but
+   * other coordinators use the address.
+   */
+  moved?(coordinator: number): void;
+  /** Ends the fault period. */
+  heal(): void;
+}

@@ -1,0 +1,222 @@
+/**
+ * Observes the input that a term passes to its coordinator. The term holds input back while it
+ * waits for the servers, so this is where a request or a heartbeat gets its time.
+ */
+
+import type { Millis } from "../../../base/process.ts";
+import { withOverrides } from "../../../simulation/simulator/with_overrides.ts";
+import type { Coordinator, CoordinatorOptions } from "../../protocol/coordinator.ts";
+import type { CoordinatorOutbox, MemberRecord, MessageLog } from "../../protocol/message_log.ts";
+import type { MemberId, Message, Request } from "../../protocol/messages.ts";
+import { grantedEvent, reconciledEvent } from "../granted_event.ts";
+import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
+import type { TermTracker, TrackedTerm } from "./term_tracker.ts";
+
+/**
+ * A coordinator whose tick is this late may conclude that it was asleep. In heartbeat intervals.
+ */
+const LATE_HEARTBEATS = 0.45;
+
+/** An upper bound on the rounding error of clocks. */
+const ROUNDING_MS: Millis = 0.001;
+
+export interface ObserverContext {
+  readonly world: PersistentWorld;
+  readonly termTracker: TermTracker;
+  readonly term: TrackedTerm;
+  /** Returns when the request on a connection arrived, by the observer's clock. */
+  arrivalOf(connection: number): Millis;
+}
+
+export class ObservedCoordinator {
+  /** The wrapped coordinator, which the term drives. */
+  readonly coordinator: Coordinator;
+  readonly #context: ObserverContext;
+  readonly #heartbeatMs: Millis;
+  /** The member and session of each open delivery connection. */
+  readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
+  /** The heartbeats that a successor wouldn't know about. */
+  #unsavedHeartbeats: { isUnsaved: boolean }[] = [];
+  /** What the current request has added to the store; null if nothing. */
+  #added: { readonly message: Message | null; readonly key: string } | null = null;
+  #request: Request | null = null;
+  #isTicking = false;
+  /** The group time of the latest input, and of the next periodic tick. */
+  #time: Millis;
+  #tickAt: Millis;
+
+  constructor(
+    context: ObserverContext,
+    options: CoordinatorOptions,
+    outbox: CoordinatorOutbox,
+    time: Millis,
+  ) {
+    const { world } = this.#context = context;
+    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
+    this.#time = time;
+    this.#tickAt = time + this.#heartbeatMs;
+    if (this.#isCurrent) world.observe({ event: "restart", at: this.#clamp(time) });
+    const closeLink: typeof outbox.closeLink = (link, why) => {
+      this.#links.delete(link);
+      outbox.closeLink(link, why);
+    };
+    const core = world.options.makers!.makeCoordinator(
+      { ...options, log: this.#observeLog(options.log) },
+      { ...outbox, closeLink },
+      time,
+    );
+    this.coordinator = this.#observeInput(core, options.log);
+  }
+
+  #observeInput(core: Coordinator, log: MessageLog): Coordinator {
+    return withOverrides(core, {
+      request: (connection, request, time) => {
+        const { lastSeq } = log;
+        const at = this.#clamp(time, this.#context.arrivalOf(connection));
+        this.#request = request;
+        core.request(connection, request, this.#advanceTo(time));
+        this.#request = null;
+        this.#onHandled(request, lastSeq, at);
+      },
+      linkOpened: (link, id, session, logged, time, at, diverged) => {
+        this.#links.set(link, { id, session });
+        core.linkOpened(link, id, session, logged, this.#advanceTo(time), at, diverged);
+        this.#onHeartbeat(link, time); // Ignored if the link was closed immediately.
+      },
+      acknowledged: (link, seq, time) => {
+        this.#onHeartbeat(link, this.#advanceTo(time));
+        core.acknowledged(link, seq, time);
+      },
+      linkFailed: (id, session, time, isGone) => {
+        core.linkFailed(id, session, this.#advanceTo(time), isGone);
+        this.#onLinkLost(id, session);
+      },
+      linkClosed: (link, time) => {
+        core.linkClosed(link, this.#advanceTo(time));
+        const served = this.#links.get(link);
+        if (served !== undefined) this.#onLinkLost(served.id, served.session);
+        this.#links.delete(link);
+      },
+      tick: (time) => {
+        this.#isTicking = true;
+        core.tick(this.#advanceTo(time));
+        this.#isTicking = false;
+        if (time >= this.#tickAt) this.#tickAt = time + this.#heartbeatMs;
+      },
+      endTurn: (time) => {
+        for (const heartbeat of this.#unsavedHeartbeats) heartbeat.isUnsaved = false;
+        this.#unsavedHeartbeats = [];
+        core.endTurn(this.#advanceTo(time));
+      },
+    });
+  }
+
+  #observeLog(log: MessageLog): MessageLog {
+    return withOverrides(log, {
+      append: (message, key) => {
+        log.append(message, key);
+        this.#added = { message, key };
+      },
+      remember: (key, seq, at) => {
+        log.remember(key, seq, at);
+        this.#added = { message: null, key };
+      },
+      saveMember: (record) => {
+        log.saveMember(record);
+        if (this.#isTicking && record.state === "offline") this.#onGivenUp(record.id);
+        this.#onSaved(record.id, record, log.lastSeq);
+      },
+      removeMember: (id) => {
+        log.removeMember(id);
+        this.#onSaved(id, null, log.lastSeq);
+      },
+      saveHistory: (name, history) => {
+        if (name !== log.store) this.#onRenamed(name);
+        log.saveHistory(name, history);
+      },
+    });
+  }
+
+  /** Whether no other coordinator has taken over. A deposed leader's observations don't count. */
+  get #isCurrent(): boolean {
+    return this.#context.termTracker.current === this.#context.term;
+  }
+
+  /** Clamps `time` to the readings that the term's clock can have had between `since` and now. */
+  #clamp(time: Millis, since: Millis = 0): Millis {
+    const { world, term: { aheadMs } } = this.#context;
+    const earliest = since + aheadMs - ROUNDING_MS;
+    return Math.floor(Math.min(Math.max(time, earliest), world.time.nowMs + aheadMs + ROUNDING_MS));
+  }
+
+  /**
+   * Advances to `time`. To members, a leader that was paused or waited for the servers was asleep.
+   */
+  #advanceTo(time: Millis): Millis {
+    const isLate = time > this.#time && time > this.#tickAt + LATE_HEARTBEATS * this.#heartbeatMs;
+    if (isLate && this.#isCurrent) {
+      const sleptMs = Math.floor(time - this.#time);
+      this.#context.world.observe({ event: "restart", at: this.#clamp(time), sleptMs });
+    }
+    return this.#time = time;
+  }
+
+  #onHandled(request: Request, lastSeq: number, at: Millis): void {
+    if (this.#added === null) return;
+    const { world, termTracker, term } = this.#context;
+    const { message, key } = this.#added;
+    this.#added = null;
+    const event = grantedEvent(world, request, { message, lastSeq, at });
+    if (event === null) return;
+    termTracker.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
+  }
+
+  #onSaved(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
+    const { world, termTracker, term } = this.#context;
+    const event = this.#request && reconciledEvent(world, this.#request, { id, record, lastSeq });
+    if (event === null) return;
+    termTracker.grant(
+      term,
+      event,
+      ({ members, removed }) => removed.includes(id) || members.some((saved) => saved.id === id),
+    );
+  }
+
+  #onRenamed(name: string): void {
+    const { termTracker, term } = this.#context;
+    const event = { event: "renamed", at: this.#clamp(this.#time) } as const;
+    termTracker.grant(term, event, ({ store }) => store === name);
+  }
+
+  #onGivenUp(id: MemberId): void {
+    const { world, termTracker, term } = this.#context;
+    termTracker.grant(
+      term,
+      { event: "givenUp", member: world.numberOf(id), at: this.#clamp(this.#time) },
+      ({ members }) => members.some((record) => record.id === id && record.state === "offline"),
+    );
+  }
+
+  #onHeartbeat(link: number, time: Millis): void {
+    const served = this.#links.get(link);
+    if (served === undefined || !this.#isCurrent) return;
+    const { world } = this.#context;
+    const member = world.numberOf(served.id);
+    const at = this.#clamp(time);
+    const heartbeat = {
+      event: "alive" as const,
+      member,
+      session: served.session,
+      at,
+      isUnsaved: true,
+    };
+    world.observe(heartbeat);
+    this.#unsavedHeartbeats.push(heartbeat);
+  }
+
+  #onLinkLost(id: MemberId, session: string): void {
+    const { world } = this.#context;
+    if (this.#isCurrent) world.observe({ event: "lost", member: world.numberOf(id), session });
+  }
+}

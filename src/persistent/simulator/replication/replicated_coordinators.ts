@@ -1,0 +1,268 @@
+/** Several coordinators on a replicated store, and the scheduling of their faults. */
+
+import { type Address, formatAddress } from "../../../base/address.ts";
+import type { Millis } from "../../../base/process.ts";
+import type { Random } from "../../../base/random.ts";
+import type { TermRecord } from "../../history/persistent_history.ts";
+import type { MemberView } from "../../protocol/coordinator.ts";
+import type { Reply, Request } from "../../protocol/messages.ts";
+import type { CoordinatorGroup } from "../coordinator_group.ts";
+import { CRASH_STEPS } from "../single_coordinator.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
+import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
+import type { Cluster } from "./server_connection.ts";
+import { SimulatedReplica } from "./simulated_replica.ts";
+import { type Outage, SimulatedServers } from "./simulated_servers.ts";
+import { StreamOperator } from "./stream_operator.ts";
+import { TermTracker } from "./term_tracker.ts";
+
+/** The initial clock reading, large enough that no clock step makes it negative. */
+const EPOCH_MS: Millis = 1e10;
+
+/** The share of faults that target the leader. */
+const LEADER_SHARE = 0.6;
+
+export class ReplicatedCoordinators implements CoordinatorGroup {
+  readonly #world: PersistentWorld;
+  readonly #random: Random;
+  readonly #cluster: Cluster;
+  readonly #termTracker: TermTracker;
+  /** For each machine: its clock offset, and its process unless that is down. */
+  readonly #aheadMs: Millis[];
+  readonly #processes: (SimulatedReplica | undefined)[] = [];
+  /** For each machine: the number of address changes. */
+  readonly #moves: number[] = [];
+  #starts = 0;
+
+  /**
+   * @param faultRandom Draws the faults.
+   * @param machineRandom Draws the behaviour of machines and servers.
+   */
+  constructor(world: PersistentWorld, faultRandom: Random, machineRandom: Random) {
+    const { coordinators = 1, faults: { clockSkewMaxMs } } = world.options;
+    this.#world = world;
+    this.#random = faultRandom;
+    this.#termTracker = new TermTracker(world);
+    const servers = new SimulatedServers(world, machineRandom, this.#termTracker);
+    this.#cluster = { world, random: machineRandom, servers, clients: new Map() };
+    const drawOffset = () => EPOCH_MS + machineRandom.between(0, clockSkewMaxMs);
+    this.#aheadMs = Array.from({ length: coordinators }, drawOffset);
+    // Disable the latency bounds: they assume a file, and don't account for servers and elections.
+    world.waitTracker.faultStarted(null);
+  }
+
+  get members(): MemberView[] | null {
+    return this.#leader?.term?.members ?? null;
+  }
+
+  get openLinks(): number {
+    return this.#leader?.term?.openLinks ?? 0;
+  }
+
+  get unsettled(): string | null {
+    const leader = this.#leader;
+    if (leader === undefined) return "no coordinator leads";
+    if (leader.term!.isInTurn) return "the leader waits for the servers";
+    for (const [i, process] of this.#processes.entries()) {
+      const name = `coordinator ${i + 1}`;
+      if (process === undefined) return `${name} is down`;
+      if (process === leader) continue;
+      if (process.leader?.address.port !== leader.coordinator + 1) {
+        return `${name} doesn't follow the leader`;
+      }
+      if (this.#processAt(process.leader.address) !== leader) {
+        return `${name} relays to ${
+          formatAddress(process.leader.address)
+        }, which the leader has left`;
+      }
+    }
+    const failing = this.#processes.find((process) => process!.storeError !== null);
+    return failing === undefined
+      ? null
+      : `coordinator ${failing.coordinator + 1} still reports that ${failing.storeError}`;
+  }
+
+  get terms(): readonly TermRecord[] {
+    return this.#termTracker.records;
+  }
+
+  /** The leader of the latest term, unless that term has ended. */
+  get #leader(): SimulatedReplica | undefined {
+    const { current } = this.#termTracker;
+    const process = this.#processes[current?.leader ?? 0];
+    return current?.isActing && process?.term?.record === current ? process : undefined;
+  }
+
+  start(): void {
+    for (const coordinator of this.#aheadMs.keys()) this.#start(coordinator);
+    const world = this.#world;
+    const { faults, adminRequests = 0 } = world.options;
+    world.schedule(adminRequests, () => this.#sendOperatorRequest());
+    world.schedule(faults.isolations, () => this.#isolate());
+    world.schedule(faults.serverCrashes, () => this.#failServer("crashed"));
+    world.schedule(faults.serverCuts, () => {
+      this.#failServer(this.#random.chance(0.5) ? "cut" : "stopped");
+    });
+    world.schedule(faults.powerCuts, () => this.#cutPower());
+    const { purges, trims, bucketLosses, snapshotRestores, sizeLimits } = faults;
+    if (purges + trims + bucketLosses + snapshotRestores + sizeLimits === 0) return;
+    const operator = new StreamOperator(world, this.#random, this.#cluster.servers.states, {
+      isIdle: () => this.#leader?.term?.isInTurn === false,
+      terms: () => this.#termTracker.names,
+      killAll: () => this.#processes.forEach((process) => process?.crashAfter(0)),
+    });
+    this.#termTracker.operator = operator;
+    operator.plan();
+  }
+
+  accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {
+    const process = this.#processes[coordinator];
+    if (process === undefined) return null;
+    const answer = (reply: unknown) =>
+      reply === null ? connection.closeCallee() : connection.sendToCaller(reply as Reply);
+    return {
+      receive: (request) => process.whenRunning(() => process.handleRequest({ request, answer })),
+      closed: () => {}, // The request is executed regardless.
+    };
+  }
+
+  status(coordinator: number, onAnswer: (members: readonly MemberView[]) => void): void {
+    const process = this.#processes[coordinator];
+    const answer = (members: unknown) => {
+      if (members !== null) onAnswer(members as readonly MemberView[]);
+    };
+    process?.whenRunning(() => process.handleRequest({ request: null, answer }));
+  }
+
+  /**
+   * Sends an operator's request: for the status, or to remove a non-member. The checkers only look
+   * at which coordinator replies.
+   */
+  #sendOperatorRequest(): void {
+    const process = this.#processes[this.#random.below(this.#processes.length)];
+    const removal = { type: "deregister", id: "nobody", request: "removal" } as const;
+    const request = this.#random.chance(0.5) ? removal : null;
+    process?.whenRunning(() => process.handleRequest({ request, answer: () => {} }));
+  }
+
+  #start(coordinator: number): void {
+    const name = `c${coordinator + 1}.${++this.#starts}`;
+    const process = new SimulatedReplica(this.#cluster, this.#termTracker, {
+      coordinator,
+      name,
+      aheadMs: this.#aheadMs[coordinator]!,
+      address: () => this.#addressOf(coordinator),
+      processAt: (address) => this.#processAt(address),
+      onCrash: (isClean) => this.#onCrash(coordinator, name, isClean),
+    });
+    this.#processes[coordinator] = process;
+    this.#cluster.clients.set(name, process.connection);
+  }
+
+  #addressOf(coordinator: number): Address {
+    const moves = this.#moves[coordinator];
+    const host = moves === undefined ? "coordinators" : `coordinators.${moves}`;
+    return { host, port: coordinator + 1 };
+  }
+
+  #processAt({ host, port }: Address): SimulatedReplica | undefined {
+    const coordinator = port - 1;
+    const isReachable = host === this.#addressOf(coordinator).host &&
+      this.#world.net.firewalls.isOpen(coordinator);
+    return isReachable ? this.#processes[coordinator] : undefined;
+  }
+
+  // --- faults
+
+  pick(): number {
+    return this.#pickProcess()?.coordinator ?? 0;
+  }
+
+  rejected(coordinator: number, until: Millis): void {
+    if (this.#random.chance(0.5)) this.#processes[coordinator]?.connection.reject(until);
+  }
+
+  moved(coordinator: number): void {
+    this.#moves[coordinator] = (this.#moves[coordinator] ?? 0) + 1;
+    this.#processes[coordinator]?.moved();
+  }
+
+  crash(): void {
+    this.#pickProcess()?.crashAfter(this.#random.below(CRASH_STEPS));
+  }
+
+  sleep(): void {
+    const process = this.#pickProcess();
+    if (!process?.sleep()) return;
+    const { counts, spans, time, options } = this.#world;
+    const isLeader = process === this.#leader;
+    counts.coordinatorSleeps++;
+    if (isLeader) spans.begin("pause", null);
+    time.at(this.#world.drawFaultEnd(options.faults.sleepMaxMs), () => {
+      if (isLeader) spans.end("pause", null);
+      process.wake();
+    });
+  }
+
+  failStore(): void {
+    const world = this.#world;
+    this.#cluster.servers.fillDisks(world.drawFaultEnd(world.options.faults.storeFailureMaxMs));
+  }
+
+  heal(): void {
+    this.#cluster.servers.heal();
+    for (const process of this.#processes) process?.heal();
+  }
+
+  #pickProcess(): SimulatedReplica | undefined {
+    const leader = this.#random.chance(LEADER_SHARE) ? this.#leader : undefined;
+    return leader ?? this.#processes[this.#random.below(this.#processes.length)];
+  }
+
+  /** The servers notice a process exit immediately, but not a machine crash. */
+  #onCrash(coordinator: number, name: string, isClean: boolean): void {
+    const { counts, spans } = this.#world;
+    const isLeader = this.#termTracker.current?.name.startsWith(`${name}-`);
+    counts.coordinatorCrashes++;
+    this.#processes[coordinator] = undefined;
+    if (isClean) this.#cluster.clients.delete(name);
+    if (isLeader) spans.begin("crash", null);
+    this.#world.restartCoordinator((stepMs) => {
+      if (isLeader) spans.end("crash", null);
+      if (stepMs !== 0) counts.clockSteps++;
+      this.#aheadMs[coordinator]! += stepMs;
+      this.#start(coordinator);
+    });
+  }
+
+  #isolate(): void {
+    const process = this.#pickProcess();
+    if (process === undefined) return;
+    const { counts, net, options: { faults } } = this.#world;
+    counts.isolations++;
+    const until = this.#world.drawFaultEnd(faults.outageMaxMs);
+    const isFromServers = this.#random.chance(0.7);
+    if (isFromServers) process.connection.cutUntil = until;
+    if (!isFromServers || this.#random.chance(0.3)) net.cutOff(process.coordinator, until);
+  }
+
+  #failServer(outage: Outage): void {
+    const { counts, options } = this.#world;
+    if (!this.#cluster.servers.fail(outage, this.#world.drawFaultEnd(options.faults.outageMaxMs))) {
+      return;
+    }
+    counts[outage === "crashed" ? "serverCrashes" : "serverCuts"]++;
+    this.#checkConnections();
+  }
+
+  #cutPower(): void {
+    const { counts, options } = this.#world;
+    counts.powerCuts++;
+    this.#cluster.servers.cutPower(this.#world.drawFaultEnd(options.faults.outageMaxMs));
+    this.#checkConnections();
+  }
+
+  #checkConnections(): void {
+    for (const process of this.#processes) process?.connection.check();
+  }
+}

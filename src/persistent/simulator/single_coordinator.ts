@@ -1,0 +1,108 @@
+/** A single coordinator with a file, and the scheduling of its faults. */
+
+import type { Random } from "../../base/random.ts";
+import type { MemberView } from "../protocol/coordinator.ts";
+import type { Request } from "../protocol/messages.ts";
+import type { CoordinatorGroup } from "./coordinator_group.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
+import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
+
+/** A coordinator crashes within this many steps. */
+export const CRASH_STEPS = 12;
+
+export class SingleCoordinator implements CoordinatorGroup {
+  readonly unsettled = null;
+  readonly #world: PersistentWorld;
+  readonly #random: Random;
+  readonly #coordinator: SimulatedCoordinator;
+
+  /**
+   * @param faultRandom Draws the faults.
+   * @param machineRandom Draws the behaviour of the coordinator's machine.
+   */
+  constructor(world: PersistentWorld, faultRandom: Random, machineRandom: Random) {
+    this.#world = world;
+    this.#random = faultRandom;
+    this.#coordinator = new SimulatedCoordinator(world, machineRandom, world.options.makers!);
+    this.#coordinator.onCrash = () => this.#restart();
+  }
+
+  get members(): MemberView[] | null {
+    return this.#coordinator.members;
+  }
+
+  get openLinks(): number {
+    return this.#coordinator.openLinks;
+  }
+
+  start(): void {
+    this.#coordinator.start(0);
+    this.#coordinator.operator.plan(() => this.#coordinator.crash());
+  }
+
+  accept(_: number, connection: RequestConnection): ConnectionEnd<Request> | null {
+    return this.#coordinator.accept(connection);
+  }
+
+  status(_: number, onAnswer: (members: readonly MemberView[]) => void): void {
+    const members = this.#coordinator.isAwake ? this.members : null;
+    if (members !== null) onAnswer(members);
+  }
+
+  /** Crashes the coordinator after a random number of steps, or at a specific kind of step. */
+  crash(): void {
+    const random = this.#random;
+    if (random.chance(0.5)) this.#coordinator.crashAfter(random.below(CRASH_STEPS), null);
+    else {
+      const step = COORDINATOR_STEPS[random.below(COORDINATOR_STEPS.length)]!;
+      this.#coordinator.crashAfter(random.below(2), step);
+    }
+  }
+
+  sleep(): void {
+    if (!this.#coordinator.sleep()) return;
+    const { spans, time, options } = this.#world;
+    spans.begin("pause", null);
+    time.after(this.#random.between(0, options.faults.sleepMaxMs), () => this.#wake());
+  }
+
+  failStore(): void {
+    const { store } = this.#coordinator;
+    if (store.failure !== null) return;
+    const { spans, waitTracker, time, options } = this.#world;
+    store.failure = "the disk is full";
+    spans.begin("store", null);
+    waitTracker.faultStarted(null);
+    time.at(this.#world.drawFaultEnd(options.faults.storeFailureMaxMs), () => {
+      store.failure = null;
+      spans.end("store", null);
+      waitTracker.faultEnded(null);
+    });
+  }
+
+  pick(): number {
+    return 0;
+  }
+
+  heal(): void {
+    this.#coordinator.heal();
+    this.#wake();
+  }
+
+  #wake(): void {
+    this.#coordinator.wake();
+    this.#world.spans.end("pause", null);
+  }
+
+  #restart(): void {
+    const { spans } = this.#world;
+    spans.end("pause", null);
+    spans.begin("crash", null);
+    this.#world.restartCoordinator((stepMs) => {
+      spans.end("crash", null);
+      if (stepMs !== 0) spans.note("clock", null);
+      this.#coordinator.start(stepMs);
+    });
+  }
+}

@@ -1,0 +1,295 @@
+/**
+ * Measures how long members wait for the messages that they are owed. It observes from outside,
+ * through the logs and the network.
+ *
+ * No bound applies during a fault. After the fault there is a recovery time, and then the normal
+ * bounds apply again.
+ */
+
+import type { Millis } from "../../base/process.ts";
+import type {
+  MemberNumber,
+  PersistentEvent,
+  Wait,
+  WaitKind,
+} from "../history/persistent_history.ts";
+import { DeliveryCosts } from "./delivery_costs.ts";
+import { PersistentBounds } from "./persistent_bounds.ts";
+import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
+import type { SimulatedTcpNetwork } from "./simulated_connection.ts";
+
+/** The tracked state of a participant's process. */
+interface TrackedProcess {
+  readonly number: MemberNumber;
+  /** The member that the process acts for. */
+  readonly owner: MemberNumber;
+  /** The number of faults that currently affect the process. */
+  activeFaults: number;
+  /** The normal bounds apply from this time on. */
+  calmAt: Millis;
+  /** The process's session, if the coordinator is serving it. */
+  session: string | null;
+  /** Since when the delivery connection may be half-open; null if it isn't. */
+  deadSince: Millis | null;
+  /** The log is complete up to this message. */
+  logged: number;
+  /** Since when the next message has been owed; null if the log is up to date. */
+  owedSince: Millis | null;
+  /** The number of consecutive failed connection attempts. */
+  failures: number;
+  /**
+   * Whether the coordinator must have counted those failures too. It doesn't while its store fails.
+   */
+  isCounted: boolean;
+  /** When the last heartbeat arrived on the current connection; null if none has. */
+  heardAt: Millis | null;
+  /** Since when the next connection attempt has been pending; null if none is. */
+  redialSince: Millis | null;
+}
+
+export class WaitTracker {
+  readonly costs: DeliveryCosts;
+  readonly #net: SimulatedTcpNetwork;
+  readonly #bounds: PersistentBounds;
+  readonly #processes: TrackedProcess[] = [];
+  readonly #worst = new Map<WaitKind, Wait & { readonly excessMs: Millis }>();
+  #lastSeq = 0;
+  /** The number of faults that currently affect all processes. */
+  #globalFaults = 0;
+
+  constructor(options: PersistentSimulationOptions, net: SimulatedTcpNetwork) {
+    this.#net = net;
+    this.#bounds = new PersistentBounds(options);
+    this.costs = new DeliveryCosts(options, net.time);
+  }
+
+  /** For each kind of wait, the worst one relative to its bound. */
+  get waits(): Wait[] {
+    return [...this.#worst.values()].map(({ excessMs: _, ...wait }) => wait);
+  }
+
+  /** Starts tracking a new process that acts for member `owner`. */
+  add(owner: MemberNumber): void {
+    this.#processes.push({
+      number: this.#processes.length,
+      owner,
+      activeFaults: this.#globalFaults,
+      calmAt: 0,
+      session: null,
+      deadSince: null,
+      logged: 0,
+      owedSince: null,
+      failures: 0,
+      isCounted: this.#globalFaults === 0,
+      heardAt: null,
+      redialSince: null,
+    });
+  }
+
+  // --- faults
+
+  /** Records the start of a fault that affects one process, or all if `number` is null. */
+  faultStarted(number: MemberNumber | null): void {
+    if (number === null) this.#globalFaults++;
+    for (const tracked of this.#select(number)) {
+      tracked.activeFaults++;
+      if (number === null) {
+        tracked.redialSince = null;
+        tracked.isCounted = false;
+      }
+    }
+  }
+
+  /** Records the end of such a fault. */
+  faultEnded(number: MemberNumber | null): void {
+    if (number === null) this.#globalFaults--;
+    for (const tracked of this.#select(number)) {
+      tracked.activeFaults--;
+      // A coordinator that was asleep restarts its silence timers.
+      if (number === null && tracked.deadSince !== null) tracked.deadSince = this.#net.time.nowMs;
+      this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
+    }
+  }
+
+  /** Records that a delivery connection broke; `isSilent` if neither side is notified. */
+  broken(number: MemberNumber, isSilent: boolean): void {
+    const tracked = this.#processes[number]!;
+    if (isSilent) tracked.deadSince ??= this.#net.time.nowMs;
+    tracked.heardAt = null;
+    this.#allowRecovery(tracked, this.#bounds.noticeMs);
+  }
+
+  #select(number: MemberNumber | null): readonly TrackedProcess[] {
+    return number === null ? this.#processes : [this.#processes[number]!];
+  }
+
+  /**
+   * Suspends the bounds until the coordinator, which redials within `untilDialedMs`, can have
+   * reconnected.
+   */
+  #allowRecovery(tracked: TrackedProcess, untilDialedMs: Millis): void {
+    const { longestMs, time } = this.#net;
+    const silentMs = tracked.deadSince === null ? 0 : this.#bounds.silentMs;
+    const recoveryMs = untilDialedMs + silentMs + this.#bounds.connectionMs(longestMs);
+    tracked.calmAt = Math.max(tracked.calmAt, time.nowMs + recoveryMs);
+  }
+
+  /** Records a restart of the coordinator, which resets its retry counters. */
+  restarted(): void {
+    this.costs.restarted();
+    for (const tracked of this.#processes) tracked.failures = 0;
+  }
+
+  /**
+   * Records a restore to a state that ends with message `lastSeq`. All current sessions may be
+   * lost.
+   */
+  restored(lastSeq: number): void {
+    this.#lastSeq = lastSeq;
+    this.costs.restored(lastSeq);
+    for (const tracked of this.#processes) {
+      this.#endSessions(tracked.owner);
+      tracked.logged = 0;
+    }
+  }
+
+  // --- sessions
+
+  /** Records events that have reached the coordinator's disk. */
+  granted(events: readonly PersistentEvent[]): void {
+    for (const event of events) {
+      if (event.event === "stored") this.#stored(event.seq);
+      else if (event.event === "register" || event.event === "reconnect") {
+        this.#startSession(event.log ?? event.member, event.request);
+      } else if ("member" in event) this.#endSessions(event.member);
+    }
+  }
+
+  /** Records a session that was granted and made durable. */
+  #startSession(number: MemberNumber, session: string): void {
+    const tracked = this.#processes[number]!;
+    this.#endSessions(tracked.owner);
+    tracked.session = session;
+    tracked.deadSince = null;
+    tracked.failures = 0;
+    this.costs.returned(number, this.#lastSeq);
+    this.#allowRecovery(tracked, 0);
+  }
+
+  /** Records that a member no longer has a session. */
+  #endSessions(owner: MemberNumber): void {
+    for (const tracked of this.#processes) {
+      if (tracked.owner !== owner) continue;
+      tracked.session =
+        tracked.owedSince =
+        tracked.redialSince =
+        tracked.heardAt =
+          null;
+    }
+  }
+
+  #findBySession(session: string): TrackedProcess | undefined {
+    return this.#processes.find((tracked) => tracked.session === session);
+  }
+
+  // --- delivery connections
+
+  /** Records a connection attempt by the coordinator. */
+  dialed(session: string): void {
+    this.costs.dials++;
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined || tracked.redialSince === null) return;
+    const boundMs = this.#bounds.retryMs(tracked.failures);
+    this.#recordWait("connection", tracked, tracked.redialSince, boundMs);
+    const pauseMs = this.#bounds.pauseMs(tracked.failures);
+    if (tracked.isCounted) this.#recordWait("pause", tracked, tracked.redialSince, pauseMs);
+    tracked.redialSince = null;
+  }
+
+  /** Records that the coordinator has noticed a failed attempt or a closed connection. */
+  disconnected(session: string, isSilent = false): void {
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined) return;
+    tracked.failures++;
+    if (!isSilent) tracked.heardAt = null;
+    if (tracked.deadSince !== null) {
+      this.#recordWait("notice", tracked, tracked.deadSince, this.#bounds.silentMs);
+      tracked.deadSince = null;
+    }
+    tracked.redialSince = this.#net.time.nowMs;
+    this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
+  }
+
+  /** Records a new delivery connection to a process whose log is complete up to `logged`. */
+  connected(session: string, logged: number): void {
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined) return;
+    tracked.failures = 0;
+    tracked.isCounted = this.#globalFaults === 0;
+    tracked.deadSince = null;
+    tracked.redialSince = null;
+    this.#advanceLog(tracked, logged);
+  }
+
+  /** Records a heartbeat from a process. */
+  heartbeat(session: string): void {
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined) return;
+    const { heardAt, calmAt } = tracked;
+    tracked.heardAt = this.#net.time.nowMs;
+    tracked.deadSince = null;
+    if (heardAt === null || heardAt < calmAt) return;
+    this.#recordWait("sign", tracked, heardAt, this.#bounds.heartbeatMs(this.#net.longestMs));
+  }
+
+  // --- messages
+
+  /** Records that the messages up to `seq` are on the coordinator's disk. */
+  #stored(seq: number): void {
+    this.#lastSeq = Math.max(this.#lastSeq, seq);
+    this.costs.stored(seq);
+    for (const tracked of this.#processes) {
+      if (tracked.session !== null) tracked.owedSince ??= this.#net.time.nowMs;
+    }
+  }
+
+  /** Records a logged message. */
+  logged(number: MemberNumber, seq: number): void {
+    const tracked = this.#processes[number]!;
+    if (tracked.owedSince !== null) {
+      const since = Math.max(tracked.owedSince, tracked.calmAt);
+      this.#recordWait("message", tracked, since, this.#bounds.messageMs(this.#net.longestMs));
+    }
+    this.costs.logged(number, seq, tracked.activeFaults === 0 ? tracked.calmAt : Infinity);
+    this.#advanceLog(tracked, seq);
+  }
+
+  /** Records the end of the wait for a reply to a request that was sent at `since`. */
+  answered(number: MemberNumber, since: Millis): void {
+    const tracked = this.#processes[number]!;
+    if (since < tracked.calmAt) return;
+    this.#recordWait("answer", tracked, since, this.#bounds.answerMs(this.#net.longestMs));
+  }
+
+  #advanceLog(tracked: TrackedProcess, logged: number): void {
+    tracked.logged = Math.max(tracked.logged, logged);
+    const isOwed = tracked.session !== null && tracked.logged < this.#lastSeq;
+    tracked.owedSince = isOwed ? this.#net.time.nowMs : null;
+  }
+
+  /** Records a wait that ends now, if it is the worst of its kind. */
+  #recordWait(
+    what: WaitKind,
+    { number, activeFaults }: TrackedProcess,
+    since: Millis,
+    boundMs: Millis,
+  ): void {
+    if (activeFaults > 0) return;
+    const at = this.#net.time.nowMs;
+    const tookMs = at - since;
+    const worst = this.#worst.get(what);
+    const excessMs = what === "pause" ? boundMs - tookMs : tookMs - boundMs;
+    if (worst !== undefined && excessMs <= worst.excessMs) return;
+    this.#worst.set(what, { what, member: number, at, tookMs, boundMs, excessMs });
+  }
+}

@@ -1,0 +1,58 @@
+/** Decides which properties a run is checked against, and at which violation the page opens. */
+
+import type { NetworkTrace } from "../history/network_trace.ts";
+import type { ReportedSighting, ReportedVerdict } from "./report_data.ts";
+
+/** Whether a property is promised, and whether the run is checked against it. */
+type PropertyStatus = Pick<ReportedVerdict, "isPromised" | "isDemanded">;
+
+/** Whether the run fails if the property is violated. */
+export function isDemanded({ isPromised, isDemanded = isPromised }: PropertyStatus): boolean {
+  return isDemanded;
+}
+
+/** Returns "promised" or "not promised" or, with `--check`, whether the property was checked. */
+export function describePropertyStatus(status: PropertyStatus): string {
+  const { isPromised } = status;
+  if (isDemanded(status) === isPromised) return isPromised ? "promised" : "not promised";
+  return isPromised ? "promised, not checked" : "checked";
+}
+
+/**
+ * Whether the membership changed or a process crashed. The page then opens at that change, unless a
+ * promised property was violated.
+ */
+export function hasMembershipChange(
+  { trace, views }: { readonly trace: NetworkTrace | null; readonly views?: unknown },
+): boolean {
+  return views !== undefined || (trace?.faults ?? []).some(({ kind }) => kind === "crash");
+}
+
+/** The fraction of an excerpt that precedes the violation. */
+const FRACTION_BEFORE = 1 / 3;
+
+/** Whether a property's violations are located by event index rather than by delivery index. */
+export function countsEvents(property: string): boolean {
+  return property === "clock";
+}
+
+/** A delivery that violates a property. */
+export interface FirstViolation {
+  readonly property: string;
+  readonly sighting: ReportedSighting;
+}
+
+/**
+ * Returns the first delivery that violates a checked property, or else any other property. Returns
+ * null if nothing is violated.
+ */
+export function firstViolation(verdicts: readonly ReportedVerdict[]): FirstViolation | null {
+  const violated = verdicts.filter(({ sightings }) => sightings.length > 0);
+  const first = violated.find(isDemanded) ?? violated[0];
+  return first === undefined ? null : { property: first.property, sighting: first.sightings[0]! };
+}
+
+/** Returns the start of an excerpt of at most `max` items that contains the item at `position`. */
+export function excerptStart(position: number, total: number, max: number): number {
+  return Math.max(0, Math.min(position - Math.floor(max * FRACTION_BEFORE), total - max));
+}

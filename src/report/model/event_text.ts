@@ -1,0 +1,169 @@
+/** Describes events in English: what happened, when, and how long it took. */
+
+import { formatInteger } from "../../base/plural.ts";
+import { DELIVER, MULTICAST, RECEIVE } from "../event_columns.ts";
+import type { CausalCones } from "./causal_cones.ts";
+import { FUTURE, PAST } from "./causal_cones.ts";
+import { CONCURRENT } from "./causal_cones.ts";
+import { type EventIndex, NONE } from "./event_index.ts";
+import type { GroupHistory } from "./group_history.ts";
+
+export { formatInteger as grouped };
+
+/** Whether the events are a whole run, a part of one, or those of a run in progress. */
+export type RunExtent = "whole" | "part" | "growing";
+
+/** The information that event descriptions need. */
+export interface EventContext {
+  readonly index: EventIndex;
+  /** The processes' names, by number. */
+  readonly names: readonly string[];
+  /** Whether times of different processes can be compared. */
+  readonly sharesClock: boolean;
+  readonly extent: RunExtent;
+  /**
+   * Names other causes of deliveries that logs don't record, such as acknowledgements; null if
+   * there are none.
+   */
+  readonly unlogged: string | null;
+  /** The views; null if the membership never changed. */
+  readonly group: GroupHistory | null;
+}
+
+/** The suffix for counts that don't cover a whole run. */
+export const EXTENT_SUFFIX: Readonly<Record<RunExtent, string>> = {
+  whole: "",
+  part: " in this part of the run",
+  growing: " so far",
+};
+
+/** Describes an event, in one sentence without a full stop. */
+export function describeEvent(context: EventContext, event: number): string {
+  const { columns: { kind, time } } = context.index;
+  const remarks = kind[event] === MULTICAST
+    ? describeMulticast(context, event)
+    : kind[event] === RECEIVE
+    ? describeReceipt(context, event)
+    : describeDelivery(context, event);
+  const clock = Number.isNaN(time[event]!) ? [] : [`logical time ${time[event]}`];
+  return `${eventHeadline(context, event)} ${parenthesize([...remarks, ...clock])}`.trim();
+}
+
+/** Returns a headline such as "p3 delivered 2:17". */
+export function eventHeadline({ index, names }: EventContext, event: number): string {
+  const { kind, process } = index.columns;
+  const verb = ["multicast", "received", "delivered"][kind[event]!]!;
+  const name = names[process[event]!] ?? `p${process[event]}`;
+  return `${name} ${verb} ${index.nameOf(index.messageOf[event]!)}`;
+}
+
+/** Describes the sizes of the causal past and future, without the final full stop. */
+export function describeCones(
+  { extent, unlogged }: Pick<EventContext, "extent" | "unlogged">,
+  { counts }: CausalCones,
+): string {
+  return `Causal past: ${formatEventCount(counts[PAST]!)}, future: ${
+    formatEventCount(counts[FUTURE]!)
+  }, ` +
+    `concurrent: ${formatEventCount(counts[CONCURRENT]!)}${
+      EXTENT_SUFFIX[extent] && `,${EXTENT_SUFFIX[extent]}`
+    }` +
+    (unlogged === null
+      ? ""
+      : `. This counts only messages, since logs don't contain ${unlogged}, which deliveries also depend on`);
+}
+
+function formatEventCount(count: number): string {
+  return count === 1 ? "1 event" : `${formatInteger(count)} events`;
+}
+
+const DAY_MS = 86_400_000;
+const IN_TENTHS = { minimumFractionDigits: 1, maximumFractionDigits: 1 };
+
+/** Formats a duration with a suitable unit and precision. */
+export function formatMillis(ms: number): string {
+  // Durations this long come from incorrect clocks.
+  if (Math.abs(ms) >= 2 * DAY_MS) return `${formatInteger(Math.round(ms / DAY_MS))} days`;
+  if (Math.abs(ms) >= 10_000) return `${(ms / 1000).toLocaleString("en-US", IN_TENTHS)} s`;
+  return Math.abs(ms) < 100
+    ? `${ms.toFixed(Math.abs(ms) < 1 ? 2 : 1)} ms`
+    : `${formatInteger(Math.round(ms))} ms`;
+}
+
+function describeMulticast(context: EventContext, event: number): string[] {
+  const { index, sharesClock, extent, group } = context;
+  const { kind, process, at } = index.columns;
+  const message = index.messageOf[event]!;
+  const deliveries = index.eventsOf(message).filter((e) =>
+    kind[e] === DELIVER && !isRestored(context, e)
+  );
+  const delivered = new Set(Array.from(deliveries, (e) => process[e]!)).size;
+  const isAll = delivered === index.processes;
+  const suffix = isAll ? "" : EXTENT_SUFFIX[extent];
+  // Omit the total, because not all processes were in the group at the same time.
+  const processes = group !== null
+    ? `${delivered} ${delivered === 1 ? "process" : "processes"}`
+    : `${delivered} of ${index.processes} processes`;
+  const remarks = [`delivered by ${processes}${suffix}`];
+  const last = deliveries.at(-1);
+  const elapsedMs = last === undefined ? NaN : at[last]! - at[event]!;
+  if (sharesClock && elapsedMs >= 0) remarks.push(`the last one ${formatMillis(elapsedMs)} later`);
+  return remarks;
+}
+
+function describeReceipt(context: EventContext, event: number): string[] {
+  const { index, extent } = context;
+  const { at } = index.columns;
+  const delivery = index.deliveryOf[event]!;
+  const remarks = sinceMulticast(context, event);
+  if (delivery === NONE) return [...remarks, `no delivery follows${EXTENT_SUFFIX[extent]}`];
+  if (isRestored(context, delivery)) return [...remarks, "its delivery was missed"];
+  const elapsedMs = at[delivery]! - at[event]!;
+  const wait = !index.isHeldBack(delivery)
+    ? "delivered immediately"
+    : Number.isNaN(elapsedMs)
+    ? "held back until delivery"
+    : `held back for ${formatMillis(elapsedMs)}`;
+  return [...remarks, wait];
+}
+
+function describeDelivery(context: EventContext, event: number): string[] {
+  const { index } = context;
+  const { at, kind } = index.columns;
+  const arrival = index.arrivalOf[event]!;
+  const round = `round ${formatInteger(index.positionOf[event]! + 1)}`;
+  if (isRestored(context, event)) return [round, "missed, and recovered by state transfer"];
+  const remarks = [
+    round,
+    ...sinceMulticast(context, event),
+  ];
+  if (arrival === NONE || kind[arrival] === MULTICAST) return remarks;
+  const elapsedMs = at[event]! - at[arrival]!;
+  if (!index.isHeldBack(event)) return [...remarks, "not held back"];
+  return [
+    ...remarks,
+    Number.isNaN(elapsedMs) ? "held back" : `held back for ${formatMillis(elapsedMs)}`,
+  ];
+}
+
+function isRestored({ group }: EventContext, event: number): boolean {
+  return group !== null && group.isRestored[event] === 1;
+}
+
+/** Describes the time since the message was multicast, if the clocks are comparable. */
+function sinceMulticast({ index, sharesClock }: EventContext, event: number): string[] {
+  const { at, process } = index.columns;
+  const multicast = index.multicastOf(index.messageOf[event]!);
+  if (multicast === NONE) return ["its multicast is not among these events"];
+  if (!sharesClock && process[multicast] !== process[event]) return [];
+  if (index.neighbourOf(event, -1) === multicast && !index.isHeldBack(event)) {
+    return ["immediately after its multicast"];
+  }
+  const elapsedMs = at[event]! - at[multicast]!;
+  return Number.isNaN(elapsedMs) ? [] : [`${formatMillis(elapsedMs)} after its multicast`];
+}
+
+/** Joins the remarks and puts them in brackets, if there are any. */
+function parenthesize(remarks: readonly string[]): string {
+  return remarks.length === 0 ? "" : `(${remarks.join(", ")})`;
+}

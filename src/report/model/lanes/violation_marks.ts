@@ -1,0 +1,80 @@
+/** Marks violations in the lanes of the processes involved. Doesn't use the DOM. */
+
+import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { ShownRun } from "../../simulated_run.ts";
+import type { LaneMark, LaneRule } from "./lane_items.ts";
+import { formatAt } from "../formats.ts";
+
+/** The fields of a message or rumor that are needed to locate a violation. */
+export interface SentMessage {
+  /** Identifies the message in violations. */
+  readonly key: string;
+  readonly sentAt: Millis;
+  readonly arrivals: readonly (readonly [process: ProcessId, at: Millis, ...unknown[]])[];
+}
+
+/** A violation with a position on the timeline. */
+export interface LocatedViolation {
+  readonly property: string;
+  readonly sentence: string;
+  readonly isPromised: boolean;
+  /** The index of its message; null if it has none, or if the report omits that message. */
+  readonly message: number | null;
+  readonly at: Millis;
+  /** The processes involved, each with a time. */
+  readonly points: readonly (readonly [process: ProcessId, at: Millis])[];
+}
+
+/** Locates the violations on the timeline, skipping those without a known location. */
+export function locateViolations(
+  { properties }: ShownRun,
+  messages: readonly SentMessage[],
+): LocatedViolation[] {
+  return properties.flatMap(({ property, sentence, isPromised, place }) => {
+    if (sentence === null || place === null) return [];
+    const index = messages.findIndex(({ key }) => key === place.message);
+    const message = messages[index];
+    const sentAt = place.at ?? message?.sentAt;
+    if (sentAt === undefined) return [];
+    const points = place.processes.map((process) => {
+      // If a process received the message more than once, use the last time.
+      const arrival = message?.arrivals.findLast(([receiver]) => receiver === process);
+      return [process, place.at ?? arrival?.[1] ?? sentAt] as const;
+    });
+    return [{
+      property,
+      sentence,
+      isPromised,
+      points,
+      message: message === undefined ? null : index,
+      at: points[0]?.[1] ?? sentAt,
+    }];
+  });
+}
+
+/** Returns a cross at the top of the lane of each process involved. */
+export function violationMarks(
+  violations: readonly LocatedViolation[],
+  laneOf: (process: ProcessId) => number,
+): LaneMark[] {
+  return violations.flatMap(({ property, sentence, isPromised, points }) =>
+    points.map(([process, at]): LaneMark => ({
+      lane: laneOf(process),
+      at,
+      y: 0.13,
+      symbol: "times",
+      isFilled: false,
+      color: isPromised ? "var(--bad)" : "var(--muted)",
+      tip: `${property}: ${sentence}\n${formatAt(at)}`,
+    }))
+  );
+}
+
+/** Returns a vertical line through all lanes for each violation. */
+export function violationRules(violations: readonly LocatedViolation[]): LaneRule[] {
+  return violations.map(({ property, isPromised, at }) => ({
+    at,
+    label: `✗ ${property}`,
+    isAlarm: isPromised,
+  }));
+}

@@ -1,0 +1,111 @@
+/** Describes views and view changes in English. */
+
+import { plural } from "../../base/plural.ts";
+import type { Departure } from "../../history/journal.ts";
+import type { ReportedView, ViewStart } from "../report_data.ts";
+import { formatMillis } from "./event_text.ts";
+
+/** The verb for each reason for leaving, in the singular and the plural. */
+const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural: string]>> = {
+  left: ["left", "left"],
+  ended: ["crashed", "crashed"],
+  silent: ["was silent", "were silent"],
+};
+
+/** Describes the members that left or joined: "p2 crashed", "p0 and p1 rejoined". */
+export function describeChanges(
+  { left, joined, number }: ReportedView,
+  views: readonly ReportedView[],
+  names: readonly string[],
+): string[] {
+  const isRejoining = (process: number) =>
+    views.some((view) => view.number < number && view.members.includes(process));
+  const list = (processes: readonly number[], [one, several]: readonly [string, string]) =>
+    `${joinWithAnd(processes.map((process) => processName(names, process)))} ${
+      processes.length === 1 ? one : several
+    }`;
+  return [
+    ...Map.groupBy(left, ({ why }) => why).entries()
+      .map(([why, all]) => list(all.map(({ process }) => process), DEPARTURES[why])),
+    ...Map.groupBy(joined, isRejoining).entries()
+      .map(([rejoined, all]) =>
+        list(all, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
+      ),
+  ];
+}
+
+function joinWithAnd(items: readonly string[]): string {
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
+}
+
+/** Returns the members' names, separated by commas. */
+export function memberNames({ members }: ReportedView, names: readonly string[]): string {
+  return members.map((process) => processName(names, process)).join(", ");
+}
+
+/** Summarizes the cost of all view changes, without a full stop. Returns null if it is unknown. */
+export function describeCosts(views: readonly ReportedView[]): string | null {
+  const costs = views.slice(1).flatMap((view) => viewCost(view) ?? []);
+  if (costs.length === 0) return null;
+  const max = (select: (cost: ViewCost) => number) => Math.max(...costs.map(select));
+  return `the longest stall was ${formatMillis(max((cost) => cost.stallMs))}` +
+    (max((cost) => cost.waiting) === 0
+      ? ""
+      : `, and messages waited for up to ${formatMillis(max((cost) => cost.longestMs))}`);
+}
+
+/** Describes a view, in a sentence without a full stop. */
+export function describeView(
+  view: ReportedView,
+  views: readonly ReportedView[],
+  names: readonly string[],
+): string {
+  const changes = describeChanges(view, views, names);
+  return `View ${view.number}: ${memberNames(view, names)}` +
+    (changes.length === 0 ? "" : ` (${changes.join(", ")})`);
+}
+
+/** Describes how one process installed a view, in a sentence without a full stop. */
+export function describeStart(
+  { process, isJoiner, at, since, restored, waiting, longestMs }: ViewStart,
+  view: ReportedView,
+  views: readonly ReportedView[],
+  names: readonly string[],
+): string {
+  const name = processName(names, process);
+  if (isJoiner) {
+    const state = restored === 0
+      ? "had missed nothing"
+      : `recovered ${plural(restored, "missed delivery", "missed deliveries")} by state transfer`;
+    return `${name} joined in view ${view.number}, and ${state}`;
+  }
+  const changes = describeChanges(view, views, names);
+  const waited = waiting === 0
+    ? "no message waited for it"
+    : `${plural(waiting, "message")} waited for it, for up to ${formatMillis(longestMs)}`;
+  return `${name} stalled for ${formatMillis(at - since)} before view ` +
+    `${view.number}${changes.length === 0 ? "" : `, because ${changes.join(" and ")}`}; ${waited}`;
+}
+
+/** The longest stall before a view, and the messages that it delayed. */
+export interface ViewCost {
+  readonly stallMs: number;
+  /** The largest number of waiting messages at any one process. */
+  readonly waiting: number;
+  readonly longestMs: number;
+}
+
+/** Returns the cost of a view change to the surviving members, or null if no log records it. */
+export function viewCost({ starts }: ReportedView): ViewCost | null {
+  const survivors = starts.filter(({ isJoiner }) => !isJoiner);
+  if (survivors.length === 0) return null;
+  return {
+    stallMs: Math.max(...survivors.map(({ at, since }) => at - since)),
+    waiting: Math.max(...survivors.map(({ waiting }) => waiting)),
+    longestMs: Math.max(...survivors.map(({ longestMs }) => longestMs)),
+  };
+}
+
+function processName(names: readonly string[], process: number): string {
+  return names[process] ?? `p${process}`;
+}

@@ -1,0 +1,64 @@
+/**
+ * Paints the stepper's current step: a cursor line with a triangle on top, a ring around the event,
+ * and the message copy that the step refers to.
+ */
+
+import { lineEnd, lineStart } from "../../model/flight_lines.ts";
+import { stepPosition } from "../../model/steps/order_steps.ts";
+import { flightLine } from "./message_lines.ts";
+import { isOnScreen } from "./paint_marks.ts";
+import { type Frame, xScale } from "./frame.ts";
+
+/** The top of the line, below the axis labels. */
+const TOP_PX = 24;
+const RING_PX = 11;
+
+/** Paints the cursor above everything else, if it is in view. */
+export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame): void {
+  const { currentStep, axis, layout, palette } = frame;
+  if (currentStep === null) return;
+  const x = xScale(frame)(stepPosition(currentStep, axis));
+  if (!isOnScreen(frame, x)) return;
+  context.setLineDash([]);
+  context.strokeStyle = context.fillStyle = palette.accent;
+  context.lineWidth = 2;
+  context.beginPath();
+  context.moveTo(x, TOP_PX);
+  context.lineTo(x, layout.height);
+  context.stroke();
+  context.beginPath();
+  context.moveTo(x, TOP_PX);
+  context.lineTo(x - 6, TOP_PX - 9);
+  context.lineTo(x + 6, TOP_PX - 9);
+  context.fill();
+  paintCopy(context, frame);
+  const y = layout.yOf[currentStep.processes[0] ?? -1] ?? NaN;
+  if (Number.isNaN(y)) return;
+  context.beginPath();
+  context.strokeStyle = palette.fg;
+  context.arc(x, y, RING_PX, 0, 2 * Math.PI);
+  context.stroke();
+}
+
+/** Highlights the copy with a thicker line. */
+function paintCopy(context: CanvasRenderingContext2D, frame: Frame): void {
+  const { currentStep, axis, layout: { yOf } } = frame;
+  const copy = currentStep?.flight ?? null;
+  if (copy === null) return;
+  const x = xScale(frame);
+  const { from, to } = copy.flight;
+  const line = flightLine(
+    copy,
+    x(lineStart(copy, axis)),
+    yOf[from]!,
+    x(lineEnd(copy, axis)),
+    yOf[to]!,
+  );
+  context.lineWidth = 4;
+  context.globalAlpha = 0.5;
+  context.beginPath();
+  context.moveTo(line.x1, line.y1);
+  context.lineTo(line.x2, line.y2);
+  context.stroke();
+  context.globalAlpha = 1;
+}

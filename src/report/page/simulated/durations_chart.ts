@@ -1,0 +1,106 @@
+/**
+ * A scatter plot of durations over the time of a run, on a logarithmic scale.
+ *
+ * @module
+ */
+
+import * as Plot from "@observablehq/plot";
+import { dropOverlapping, logDomain, logPosition } from "../../model/lanes/lane_items.ts";
+import { h } from "../elements.ts";
+import { type Chart, type ChartOptions, createChart, PLOT_STYLE } from "../chart.ts";
+import { formatCount, processColor } from "../../model/formats.ts";
+import { processSymbol } from "./process_shapes.ts";
+
+/** One point of the plot. Times are in milliseconds. */
+export interface Duration {
+  /** The start time. */
+  readonly at: number;
+  readonly tookMs: number;
+  /** Identifies the process or the measured quantity. */
+  readonly shape: number;
+  /** Marks are filled or hollow, depending on the outcome. */
+  readonly isFilled: boolean;
+  readonly tip: string;
+}
+
+export interface DurationsChartOptions extends Omit<ChartOptions, "draw"> {
+  readonly durations: readonly Duration[];
+  /** The duration of the run. */
+  readonly durationMs: number;
+  readonly xLabel: string;
+  readonly yLabel: string;
+  /** Optional reference lines: at a time, and at a duration. */
+  readonly markedAt?: number;
+  readonly markedMs?: number;
+}
+
+const HEIGHT = 250;
+
+/** Shorter durations are clamped to this, because a logarithmic scale has no zero. */
+const MIN_MS = 0.01;
+
+/** The label of the lowest tick if any durations were clamped. */
+const MIN_LABEL = `≤ ${MIN_MS}`;
+
+export function durationsChart(options: DurationsChartOptions): Chart {
+  const { durations, durationMs, xLabel, yLabel, markedAt, markedMs, ...rest } = options;
+  const shown = durations.map((duration) => ({
+    ...duration,
+    tookMs: Math.max(MIN_MS, duration.tookMs),
+  }));
+  const clampedCount = durations.filter(({ tookMs }) => tookMs < MIN_MS).length;
+  const domain = logDomain([...shown.map(({ tookMs }) => tookMs), markedMs ?? []].flat());
+  const line = { stroke: "var(--muted)", strokeDasharray: "4 3" };
+  const draw = (width: number) =>
+    Plot.plot({
+      width,
+      height: HEIGHT,
+      style: PLOT_STYLE,
+      marginLeft: 64,
+      marginTop: 24,
+      marginBottom: 40,
+      marginRight: 14,
+      x: { domain: [0, durationMs / 1000], label: xLabel },
+      y: {
+        type: "log",
+        domain,
+        grid: true,
+        nice: true,
+        label: yLabel,
+        ticks: 5,
+        tickFormat: (ms: number) =>
+          clampedCount > 0 && ms <= MIN_MS ? MIN_LABEL : ms.toLocaleString("en-US"),
+      },
+      marks: [
+        markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], line),
+        markedMs === undefined ? null : Plot.ruleY([markedMs], line),
+        Plot.dot(
+          dropOverlapping(shown, ({ at, tookMs, shape, isFilled }) => ({
+            x: at * width / durationMs,
+            y: logPosition(tookMs, domain, HEIGHT),
+            styleKey: `${shape} ${isFilled}`,
+          })),
+          {
+            x: ({ at }) => at / 1000,
+            y: "tookMs",
+            symbol: ({ shape }: Duration) => processSymbol(shape),
+            stroke: ({ shape }) => processColor(shape),
+            fill: ({ shape, isFilled }) => isFilled ? processColor(shape) : "var(--bg)",
+            title: "tip",
+            r: 3.5,
+            strokeWidth: 1.5,
+            tip: true,
+          },
+        ),
+      ],
+    });
+  const remark = clampedCount === 0 ? null : h(
+    "p",
+    { class: "legend muted" },
+    `${formatCount(clampedCount)} of ${
+      formatCount(durations.length)
+    } took less than ${MIN_MS} ms, and ` +
+      `are drawn at ${MIN_LABEL}.`,
+  );
+  return createChart({ ...rest, draw, legend: h("div", {}, rest.legend ?? null, remark) });
+}

@@ -1,0 +1,73 @@
+/**
+ * Explains what limited a run's throughput: a table of its paths, and a sentence about the
+ * bottleneck.
+ */
+
+import { sum } from "../base/sum.ts";
+import { formatInteger } from "../base/plural.ts";
+import { BUSY_RATE, type PathLimit, type RunPath } from "../base/path_state.ts";
+import { formatMillis } from "./model/event_text.ts";
+import { formatPercent } from "./model/formats.ts";
+import { type RunEvent, runTitle } from "./run_event.ts";
+
+/** The columns of a path, after its endpoints. */
+export const PATH_COLUMNS = ["limited by", "rate", "round trip", "lost", "datagram"] as const;
+
+/** Returns the cells of a path for `PATH_COLUMNS`. */
+export function pathCells(path: RunPath): string[] {
+  const { roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy } = path;
+  return [
+    limitedBy,
+    formatRate(bytesPerSecond),
+    roundTripMs === null ? "–" : formatMillis(roundTripMs),
+    formatPercent(Math.round(1000 * lostRate) / 1000),
+    `${formatInteger(datagramBytes)} B`,
+  ];
+}
+
+/** Formats a rate such as `850 kB/s` or `12.3 MB/s`. */
+export function formatRate(bytesPerSecond: number): string {
+  const [value, unit] = bytesPerSecond < 1e6
+    ? [bytesPerSecond / 1e3, "kB/s"]
+    : [bytesPerSecond / 1e6, "MB/s"];
+  return `${value < 100 ? value.toFixed(1) : formatInteger(Math.round(value))} ${unit}`;
+}
+
+/** Describes the bottleneck of a run whose processes multicast at full speed. */
+export function describeBottleneck(run: RunEvent): string[] {
+  const { paths = [], slowest, deliveredPerSecond } = run;
+  if (paths.length === 0 || !deliveredPerSecond) return [];
+  return [
+    `${runTitle(run)}: ${
+      slowest === undefined ? describeLimits(run) : describeSlowest(run, slowest)
+    }.`,
+  ];
+}
+
+function describeSlowest({ paths = [], peers }: RunEvent, slowest: number): string {
+  const isFull = paths.some(({ to, limitedBy }) => to === slowest && limitedBy === "receiver");
+  const others = peers === 2 ? "the other one" : "the others";
+  return `process ${slowest} was the slowest, and ${others} waited for it: ` +
+    (isFull ? "it couldn't keep up" : "the network to it was saturated");
+}
+
+function describeLimits({ paths = [], busyRates = [] }: RunEvent): string {
+  const count = (limit: PathLimit) => paths.filter(({ limitedBy }) => limitedBy === limit).length;
+  const path = count("path");
+  const receiver = count("receiver");
+  const on = (part: number) =>
+    part === paths.length ? "all paths" : `${part} of ${paths.length} paths`;
+  const limits = [
+    ...(path > 0 ? [`the network was saturated on ${on(path)}`] : []),
+    ...(receiver > 0 ? [`the receiver couldn't keep up on ${on(receiver)}`] : []),
+  ];
+  if (limits.length > 0) return limits.join(", and ");
+  if (count("start") > 0) return "the run ended before the network's capacity was known";
+  const known = busyRates.filter((rate) => rate !== null);
+  const busy = sum(known) / Math.max(1, known.length);
+  return busy >= BUSY_RATE
+    ? `the processors were the limit: the processes were busy for ${
+      formatPercent(busy)
+    } of the time`
+    : "the senders were the limit, and not their paths";
+}

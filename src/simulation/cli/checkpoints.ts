@@ -1,0 +1,48 @@
+/** Records the trace hash at checkpoints during a run, to find where a replay diverges. */
+
+import type { Millis } from "../../base/process.ts";
+import type { SavedRun } from "../host/trace_file.ts";
+import type { Yielder } from "./yielder.ts";
+
+/** The largest number of checkpoints in a run. */
+const CHECKPOINTS_MAX = 128;
+
+/** A simulation that exposes its progress. */
+export interface TracedSimulation {
+  /** Processes at most `maxEvents` events; returns whether the run is over. */
+  advance(maxEvents: number): boolean;
+  readonly virtualMs: Millis;
+  /** The hash of all events so far. */
+  readonly traceHash: string;
+}
+
+/** Returns the number of events between two checkpoints of a run with `events` events. */
+export function checkpointInterval(events: number): number {
+  return Math.max(1, Math.ceil(events / CHECKPOINTS_MAX));
+}
+
+/** Runs a simulation to its end, and returns its trace hash after every `every` events. */
+export async function recordCheckpoints(
+  simulation: TracedSimulation,
+  every: number,
+  yielder: Yielder,
+): Promise<string> {
+  const hashes: string[] = [];
+  for (; !simulation.advance(every); await yielder.maybeYield()) hashes.push(simulation.traceHash);
+  return hashes.join(" ");
+}
+
+/** Returns the virtual time of the last checkpoint that a simulation matches. */
+export async function lastMatchingTime(
+  simulation: TracedSimulation,
+  { every, hashes }: SavedRun["marks"],
+  yielder: Yielder,
+): Promise<Millis> {
+  let sameMs = 0;
+  for (const hash of hashes.split(" ")) {
+    if (simulation.advance(every) || simulation.traceHash !== hash) break;
+    sameMs = simulation.virtualMs;
+    await yielder.maybeYield();
+  }
+  return sameMs;
+}

@@ -1,0 +1,54 @@
+/**
+ * Fisher's exact test, one-sided. Unlike a normal approximation, it is also accurate for rare
+ * events and small counts.
+ *
+ * ```ts
+ * import { hypergeometricTail } from "./hypergeometric.ts";
+ *
+ * // Three of ten runs are slow, and all three are among the five new runs.
+ * const chance = hypergeometricTail({ found: 3, sample: 5, marked: 3, all: 10 });
+ * console.assert(Math.abs(chance - 1 / 12) < 1e-9);
+ * ```
+ */
+
+/** From this `n` on, Stirling's series is exact to ten digits. */
+const STIRLING_MIN = 16;
+
+/** The sum ends when a term is below this fraction of it. */
+const NEGLIGIBLE = 1e-12;
+
+/**
+ * Returns the probability that a random sample from `all` items contains at least `found` of the
+ * `marked` ones: the upper tail of the hypergeometric distribution. Returns 1 if `found` is not
+ * above the mean.
+ */
+export function hypergeometricTail(
+  { found, sample, marked, all }: { found: number; sample: number; marked: number; all: number },
+): number {
+  if (found <= sample * marked / all) return 1;
+  let term = Math.exp(
+    lnBinomial(marked, found) + lnBinomial(all - marked, sample - found) - lnBinomial(all, sample),
+  );
+  let sum = 0;
+  for (let count = found; term > sum * NEGLIGIBLE; count++) {
+    sum += term;
+    const taken = count + 1;
+    const left = all - marked - sample + count + 1;
+    term *= (marked - count) * (sample - count) / (taken * left);
+  }
+  return Math.min(1, sum);
+}
+
+/** Returns the logarithm of the binomial coefficient. */
+function lnBinomial(n: number, k: number): number {
+  return lnFactorial(n) - lnFactorial(k) - lnFactorial(n - k);
+}
+
+function lnFactorial(n: number): number {
+  if (n < STIRLING_MIN) {
+    let product = 1;
+    for (let factor = 2; factor <= n; factor++) product *= factor;
+    return Math.log(product);
+  }
+  return n * Math.log(n) - n + Math.log(2 * Math.PI * n) / 2 + 1 / (12 * n) - 1 / (360 * n ** 3);
+}

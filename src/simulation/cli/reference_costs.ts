@@ -1,0 +1,87 @@
+/** Loads the costs to compare with: the baseline, or the JSON output of an earlier campaign. */
+
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { readTextFile } from "../../os/files.ts";
+import type { CampaignCosts } from "./cost_tally.ts";
+
+/** Large enough for the output of a campaign with `--each`. */
+const LONGEST_FILE_BYTES = 2 ** 26;
+
+/** Two campaigns are comparable if these fields are equal. */
+interface CampaignKind {
+  readonly protocol: string;
+  readonly order?: string;
+}
+
+/**
+ * Returns the baseline costs of a default swarm; null if none are recorded. `deno run -A
+ * scripts/baseline_costs.ts` records them.
+ */
+export async function baselineCosts(
+  { protocol, order }: CampaignKind,
+): Promise<CampaignCosts | null> {
+  const { default: baseline } = await import("./baseline_costs.json", { with: { type: "json" } });
+  const name = order === undefined ? protocol : `${protocol} ${order}`;
+  return (baseline as unknown as Readonly<Record<string, CampaignCosts>>)[name] ?? null;
+}
+
+/** Reads the costs of the last campaign in a file with the output of `--json`.
+ *
+ * @throws {UsageError} if there is none of this protocol and order. */
+export async function readCosts(path: string, kind: CampaignKind): Promise<CampaignCosts> {
+  const text = await readTextFile(path, LONGEST_FILE_BYTES).catch((error) => {
+    throw inputError(error, "--compare");
+  });
+  return parseCosts(text, path, kind);
+}
+
+/**
+ * Returns the costs of the last campaign in the output of `--json`.
+ *
+ * @throws {UsageError} if there is none of this protocol and order.
+ */
+export function parseCosts(
+  text: string,
+  path: string,
+  { protocol, order }: CampaignKind,
+): CampaignCosts {
+  const commandArgs = order === undefined ? protocol : `${protocol} --order ${order}`;
+  for (const [i, line] of [...text.split(/\r\n?|\n/).entries()].reverse()) {
+    const campaign = parseLine(line.trim(), `${path}:${i + 1}`);
+    if (campaign?.event !== "simulation") continue;
+    if (campaign.protocol !== protocol || campaign.order !== order) {
+      throw new UsageError(`--compare: ${path} isn't from simulate ${commandArgs}`);
+    }
+    if (isCampaignCosts(campaign.costs)) return campaign.costs;
+    throw new UsageError(`--compare: ${path} is from a version that didn't measure costs`);
+  }
+  throw new UsageError(`--compare: ${path} isn't the output of simulate ${commandArgs} --json`);
+}
+
+/** Returns null for a line of plain text, which may be mixed with the JSON objects. */
+function parseLine(line: string, location: string): Readonly<Record<string, unknown>> | null {
+  if (!line.startsWith("{")) return null;
+  try {
+    return JSON.parse(line);
+  } catch {
+    // Don't skip the line: if it is the last campaign, an earlier one would be used in its place.
+    throw new UsageError(
+      `--compare: ${location}: expected one JSON object a line, as --json writes`,
+    );
+  }
+}
+
+function isCampaignCosts(costs: unknown): costs is CampaignCosts {
+  if (typeof costs !== "object" || costs === null) return false;
+  return Object.values(costs as Partial<CampaignCosts>).every((stats) =>
+    isCount(stats?.runs) && Number.isFinite(stats.median) && Number.isFinite(stats.p95) &&
+    Array.isArray(stats.above) &&
+    stats.above.every((pair) =>
+      Array.isArray(pair) && Number.isFinite(pair[0]) && isCount(pair[1]) && pair[1] <= stats.runs
+    )
+  );
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}

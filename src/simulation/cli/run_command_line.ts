@@ -1,0 +1,88 @@
+/** Converts runs to explicit command lines, which need no `--swarm`. */
+
+import { UsageError } from "../../cli/exit_codes.ts";
+import type { RunCommandLine } from "./campaign_plan.ts";
+import type { FinishedRun } from "./finished_run.ts";
+import { checkDelays, type OptionValues } from "./knobs.ts";
+import type { Candidate, ShrinkRules } from "./shrink.ts";
+
+/** Returns whether the command line accepts these options together. */
+export function isAllowed<Run extends FinishedRun>(
+  { check }: RunCommandLine<Run>,
+  options: OptionValues,
+): boolean {
+  try {
+    checkDelays(options);
+    check?.(options);
+    return true;
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+}
+
+/** Returns the rules for shrinking a run with these options. */
+export function shrinkRules<Run extends FinishedRun>(
+  { knobs, sizes, plan }: RunCommandLine<Run>,
+  { seed, options }: Candidate,
+): ShrinkRules {
+  const necessary = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, options[flag]]));
+  return { knobs, sizes, defaults: knobs.read(plan(necessary).run(seed)) };
+}
+
+/** Returns the sizes of a run that are counts, for JSON output. */
+export function sizeCounts<Run extends FinishedRun>(
+  { knobs, sizes }: RunCommandLine<Run>,
+  run: Run["options"],
+): Readonly<Record<string, number>> {
+  const values = Object.entries(knobs.read(run) as Readonly<Record<string, number>>);
+  const counts = values.filter(([flag, value]) => flag in sizes && knobs.isCount(flag, value));
+  return Object.fromEntries(counts.map(([flag, value]) => [flag.slice(2), value]));
+}
+
+/** Returns all options of a run, including those that have their default. */
+export function allOptions<Run extends FinishedRun>(
+  { knobs, otherOptions }: RunCommandLine<Run>,
+  run: Run["options"],
+): OptionValues {
+  return { ...knobs.read(run), ...otherOptions?.(run) };
+}
+
+/** Returns the command-line arguments of each option. */
+export function optionArgs<Run extends FinishedRun>(
+  { knobs }: RunCommandLine<Run>,
+  options: OptionValues,
+): string[][] {
+  return Object.entries(options).map(([name, value]) => {
+    const args = knobs.toArgs({ [name]: value });
+    if (args.length > 0) return args;
+    return value === true ? [`--${name}`] : [`--${name}`, String(value)];
+  });
+}
+
+/** Returns a minimal set of options that produces the same run. */
+export function minimalOptions<Run extends FinishedRun>(
+  commandLine: RunCommandLine<Run>,
+  run: Run["options"],
+): OptionValues {
+  const fingerprint = (each: Run["options"]) => {
+    const { knobs, otherOptions } = commandLine;
+    return JSON.stringify([knobs.toArgs(knobs.read(each)), otherOptions?.(each)]);
+  };
+  const expected = fingerprint(run);
+  let options = allOptions(commandLine, run);
+  for (const flag of Object.keys(options)) {
+    if (flag in commandLine.sizes) continue;
+    const { [flag]: _, ...fewer } = options;
+    if (fingerprint(commandLine.plan(fewer).run(run.seed)) === expected) options = fewer;
+  }
+  return options;
+}
+
+/** Returns the arguments of a minimal command line for a run. */
+export function minimalArgs<Run extends FinishedRun>(
+  commandLine: RunCommandLine<Run>,
+  run: Run["options"],
+): string[] {
+  return optionArgs(commandLine, minimalOptions(commandLine, run)).flat();
+}

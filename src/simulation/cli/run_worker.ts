@@ -1,0 +1,81 @@
+/**
+ * A worker thread that simulates runs for the campaign in the main thread, and sends back their
+ * summaries.
+ */
+
+import type { CampaignPlan } from "./campaign_plan.ts";
+import { type FinishedRun, simulateRun } from "./finished_run.ts";
+import { Yielder } from "./yielder.ts";
+
+/** The name of every worker thread. */
+export const WORKER_NAME = "mpcomm runs";
+
+export interface RunRequest {
+  /** The input from which the worker creates the plan. */
+  readonly data: unknown;
+  readonly seeds: readonly number[];
+}
+
+export interface RunResponse {
+  readonly runs: readonly FinishedRun[];
+  /** The error of the run after those in `runs`, if it threw one. */
+  readonly error?: unknown;
+}
+
+/** The part of a worker's global scope that is used here. */
+interface WorkerScope {
+  readonly name?: string;
+  onmessage: (message: MessageEvent<RunRequest>) => void;
+  postMessage(response: RunResponse): void;
+}
+
+/**
+ * Serves run requests if this is a campaign's worker thread, and otherwise does nothing.
+ *
+ * The module that {@linkcode RunSource} names calls this when it is loaded.
+ *
+ * @param plan Recreates the plan from its data.
+ */
+export function serveRuns<Data, Run extends FinishedRun>(
+  plan: (data: Data) => CampaignPlan<Run>,
+): void {
+  const scope = globalThis as unknown as WorkerScope;
+  if (scope.name !== WORKER_NAME) return;
+  scope.onmessage = async ({ data: { data, seeds } }) => {
+    scope.postMessage(await simulateAll(plan(data as Data), seeds));
+  };
+  // An empty response signals that the worker is ready.
+  scope.postMessage({ runs: [] });
+}
+
+async function simulateAll<Run extends FinishedRun>(
+  plan: CampaignPlan<Run>,
+  seeds: readonly number[],
+): Promise<RunResponse> {
+  const runs: FinishedRun[] = [];
+  // The main thread terminates this worker, which takes effect only when the worker yields.
+  const yielder = new Yielder(new AbortController().signal, () => {});
+  try {
+    for (const seed of seeds) {
+      runs.push(summarize((await simulateRun(plan, plan.run(seed), yielder))!));
+    }
+    return { runs };
+  } catch (error) {
+    return { runs, error };
+  }
+}
+
+/**
+ * Returns the part of a run that the campaign needs. Sending the whole run would take longer than
+ * simulating it again.
+ */
+function summarize({ options, result, verdict, coverageHits, tookMs }: FinishedRun): FinishedRun {
+  const { events, virtualMs, faults, traceHash, costs } = result;
+  return {
+    options: { seed: options.seed },
+    result: { events, virtualMs, faults, traceHash, ...(costs === undefined ? {} : { costs }) },
+    verdict,
+    coverageHits,
+    tookMs,
+  };
+}

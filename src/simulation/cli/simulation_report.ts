@@ -1,0 +1,105 @@
+/** Builds the HTML report of a campaign's run, for all simulators except ordered multicast. */
+
+import { commandLine } from "../../os/shell_quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { BUILD } from "../../cli/version.ts";
+import { writeReport } from "../../report/cli/write_report.ts";
+import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import type { ShownRun } from "../../report/simulated_run.ts";
+import type { BugDescription, KeptRun } from "./campaign_plan.ts";
+import { grouped } from "../../report/model/event_text.ts";
+import type { FinishedRun } from "./finished_run.ts";
+import { replayCommand } from "./replay_command.ts";
+import { minimalArgs } from "./run_command_line.ts";
+
+/** The simulator-specific part of a report. */
+export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "summary">>;
+
+/** Converts a run to the contents of its report. */
+export interface RunReporter<Run> {
+  /** Returns a short description of the run. */
+  title(run: Run): string;
+  part(run: Run, campaign: Omit<ShownRun, "properties">): ReportPart;
+}
+
+/**
+ * Writes the report of a campaign's run, if the user asked for one.
+ *
+ * @throws {Error} naming the file, if it can't be written.
+ */
+export async function reportCampaign<Run extends FinishedRun>(
+  { run, plan, campaign: { options: { report: file }, tally }, isShrunk }: KeptRun<Run>,
+  reporter: RunReporter<Run>,
+  terminal: Terminal,
+): Promise<void> {
+  if (file === undefined) return;
+  const { options: { seed }, result: { faults, traceHash } } = run;
+  const { runs, failedRuns } = tally;
+  const data = reportData({
+    title: reporter.title(run),
+    provenance: {
+      version: BUILD,
+      command: `${replayCommand(plan, seed)} ${commandLine(["--report", file])}`,
+      facts: [
+        ["Seed", String(seed)],
+        ["Runs", formatRunCounts(tally)],
+        ...bugFacts(plan.bug),
+        ["Options", commandLine(minimalArgs(plan.commandLine, run.options))],
+        ["Trace hash", traceHash],
+      ],
+    },
+    summary: [describeOutcome(tally, run, isShrunk)],
+    ...reporter.part(run, { seed, runs, failedRuns, counts: plan.rows(faults) }),
+  });
+  await writeReport(file, data, terminal);
+}
+
+/** Returns the data of a report that has no runs of ordered multicast. */
+export function reportData(
+  parts: Pick<ReportData, "title" | "provenance" | "summary"> & ReportPart,
+): ReportData {
+  const emptyParts = { ring: null, gossip: null, persistent: null };
+  return { format: REPORT_FORMAT, orders: [], ...emptyParts, ...parts };
+}
+
+/** Returns the report's row about the planted bug, if there is one. */
+export function bugFacts(bug: BugDescription | null): [name: string, value: string][] {
+  return bug === null ? [] : [["Planted bug", `${bug.name}: ${bug.explanation}`]];
+}
+
+/**
+ * Returns a sentence about how many runs failed, and which run the report shows.
+ *
+ * @param isShrunk Whether the run shown is the result of shrinking.
+ * @param propertyNoun The term for a checked property, such as "promised property".
+ */
+export function describeOutcome(
+  { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
+  { options: { seed }, verdict: { violations } }: FinishedRun,
+  isShrunk: boolean,
+  propertyNoun = "promised property",
+): string {
+  const all = grouped(runs);
+  const some = grouped(failedRuns);
+  if (isShrunk) {
+    return `${
+      runs === 1 ? "The run" : `${some} of ${all} runs`
+    } violated a ${propertyNoun}. This is a ` +
+      `smaller run with the same violation, with seed ${seed}.`;
+  }
+  if (violations.length === 0) {
+    return runs === 1
+      ? `The run with seed ${seed} violated no ${propertyNoun}.`
+      : `None of the ${all} runs violated a ${propertyNoun}. This is the last one, with seed ${seed}.`;
+  }
+  return runs === 1
+    ? `The run with seed ${seed} violated a ${propertyNoun}.`
+    : `${some} of ${all} runs violated a ${propertyNoun}. This is one of them, with seed ${seed}.`;
+}
+
+/** Formats the number of runs and of failed runs. */
+export function formatRunCounts(
+  { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
+): string {
+  return `${grouped(runs)}, of which ${grouped(failedRuns)} failed`;
+}

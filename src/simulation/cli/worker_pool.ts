@@ -1,0 +1,138 @@
+/**
+ * The worker pool of a campaign. Workers simulate ahead, and their runs are returned in seed order.
+ */
+
+import type { RunSource } from "./campaign_plan.ts";
+import { type RunRequest, type RunResponse, WORKER_NAME } from "./run_worker.ts";
+
+/** Workers take a few tenths of a second to start, so shorter campaigns don't use them. */
+const WORKER_DELAY_MS = 300;
+/** The target duration of a batch. */
+const BATCH_MS = 50;
+/** The largest number of runs in a batch. */
+const BATCH_MAX = 1000;
+/** The number of batches per worker that may wait to be taken. */
+const BATCHES_AHEAD_MAX = 4;
+
+interface Thread {
+  readonly worker: Worker;
+  /** The batch in progress; null if the worker is idle. */
+  batch: Batch | null;
+  /** Whether the worker has loaded its module. */
+  isReady: boolean;
+}
+
+interface Batch extends PromiseWithResolvers<RunResponse> {
+  readonly size: number;
+  readonly startedAt: number;
+}
+
+/** The workers of one campaign. Disposing of the pool terminates them. */
+export class WorkerPool implements Disposable {
+  readonly #source: RunSource;
+  readonly #seedOf: (i: number) => number;
+  readonly #runs: number;
+  readonly #jobs: number;
+  readonly #stop: AbortSignal;
+  readonly #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #threads: Thread[] = [];
+  /** The batches not yet taken, in seed order. */
+  readonly #batches: Batch[] = [];
+  readonly #onStop = () => {
+    for (const { batch } of this.#threads) batch?.resolve({ runs: [] });
+  };
+  /** The index of the first unassigned run. */
+  #next = 0;
+  #batchSize = 1;
+
+  /**
+   * Starts the workers once the campaign has run for `WORKER_DELAY_MS`.
+   *
+   * @param jobs The number of workers; with 1, the main thread does all the work.
+   * @param stop Resolves all pending batches when aborted.
+   */
+  constructor(
+    { source, seedOf, runs, jobs, stop }: {
+      source: RunSource;
+      seedOf: (i: number) => number;
+      runs: number;
+      jobs: number;
+      stop: AbortSignal;
+    },
+  ) {
+    this.#source = source;
+    this.#seedOf = seedOf;
+    this.#runs = runs;
+    this.#jobs = jobs;
+    this.#stop = stop;
+    this.#stop.addEventListener("abort", this.#onStop);
+    if (jobs > 1 && runs > 1) this.#timer = setTimeout(() => this.#start(), WORKER_DELAY_MS);
+  }
+
+  /** Returns the next batch, or undefined if no worker has been assigned one. */
+  take(): Promise<RunResponse> | undefined {
+    const batch = this.#batches.shift();
+    for (const thread of this.#threads) this.#assignBatch(thread);
+    return batch?.promise;
+  }
+
+  /** Reserves the next run for the main thread, and returns its seed; null if no run is left. */
+  claim(): number | null {
+    return this.#next < this.#runs ? this.#seedOf(this.#next++) : null;
+  }
+
+  [Symbol.dispose](): void {
+    clearTimeout(this.#timer);
+    this.#stop.removeEventListener("abort", this.#onStop);
+    for (const { worker } of this.#threads) worker.terminate();
+  }
+
+  #start(): void {
+    this.#batchSize = Math.ceil(this.#next * BATCH_MS / WORKER_DELAY_MS);
+    const count = Math.min(this.#jobs, this.#runs - this.#next);
+    for (let i = 0; i < count; i++) {
+      const worker = new Worker(this.#source.module, { type: "module", name: WORKER_NAME });
+      const thread: Thread = { worker, batch: null, isReady: false };
+      this.#threads.push(thread);
+      worker.onmessage = ({ data }: MessageEvent<RunResponse>) => this.#receive(thread, data);
+      worker.onerror = (event) => {
+        event.preventDefault();
+        this.#onWorkerError(thread, event.message);
+      };
+    }
+  }
+
+  #receive(thread: Thread, response: RunResponse): void {
+    const { batch } = thread;
+    if (batch !== null) {
+      const speed = BATCH_MS / (performance.now() - batch.startedAt);
+      this.#batchSize = Math.min(BATCH_MAX, Math.max(1, Math.round(batch.size * speed)));
+      batch.resolve(response);
+    }
+    thread.batch = null;
+    thread.isReady = true;
+    this.#assignBatch(thread);
+  }
+
+  /** Assigns a batch to an idle worker, unless too many batches are already waiting. */
+  #assignBatch(thread: Thread): void {
+    const remaining = this.#runs - this.#next;
+    const isTooFarAhead = this.#batches.length >= BATCHES_AHEAD_MAX * this.#threads.length;
+    if (!thread.isReady || thread.batch !== null || remaining <= 0 || isTooFarAhead) return;
+    const size = Math.min(this.#batchSize, Math.ceil(remaining / this.#threads.length));
+    const seeds = Array.from({ length: size }, () => this.#seedOf(this.#next++));
+    thread.batch = { ...Promise.withResolvers(), size, startedAt: performance.now() };
+    this.#batches.push(thread.batch);
+    const request: RunRequest = { data: this.#source.data, seeds };
+    thread.worker.postMessage(request);
+  }
+
+  /**
+   * Fails the worker's batch. If the worker never started, it has none, and the campaign only takes
+   * longer.
+   */
+  #onWorkerError(thread: Thread, reason: string): void {
+    thread.isReady = false;
+    thread.batch?.resolve({ runs: [], error: new Error(`A thread has failed: ${reason}`) });
+  }
+}

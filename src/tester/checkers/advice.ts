@@ -1,0 +1,67 @@
+/**
+ * Suggests likely causes of a violation. The tester knows which faults it injected, but not why the
+ * program failed to survive them, so the advice is phrased as questions.
+ */
+
+import { plural } from "../../base/plural.ts";
+import { separates } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import { crashedNodes, type RunRecord } from "../history/run_history.ts";
+import { at, seconds } from "./finding.ts";
+
+/** A message sent this long before a cut may still be in flight when the cut starts. */
+const IN_FLIGHT_MS = 200;
+
+/** Suggests why node `to` is missing data that node `from` has had since a given time. */
+export function explainMissing(record: RunRecord, from: number, to: number, since: Millis): string {
+  const { plan, traffic } = record;
+  const restarted = explainRestart(record, [to, from], since);
+  if (restarted !== null) return restarted;
+  if (from === to) return "Does it keep what it acknowledges?";
+  const crash = plan.crashes.find(({ process }) => process === from);
+  if (crash !== undefined && crashedNodes(record).has(from)) {
+    return `n${from} crashed ${
+      at(crash.atMs)
+    }: do the others forward what they received from it, and ` +
+      "does it wait for them where it has to?";
+  }
+  const cut = plan.cuts.find((each) =>
+    separates(each, from, to) && each.fromMs - IN_FLIGHT_MS <= since && since <= each.untilMs
+  );
+  const retransmitHint = "is a message retransmitted until it is acknowledged?";
+  if (cut !== undefined) {
+    const start = seconds(cut.fromMs);
+    const end = seconds(cut.untilMs);
+    const alsoLost = traffic.lost === 0
+      ? ""
+      : `, and the network lost ${plural(traffic.lost, "message")}`;
+    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${alsoLost}: ${retransmitHint}`;
+  }
+  const dropped = traffic.lost + traffic.cut;
+  if (dropped > 0) return `The network dropped ${plural(dropped, "message")}: ${retransmitHint}`;
+  if (traffic.messages === 0) return "The nodes never sent each other a message";
+  return "No message was lost: does each node forward what it receives? If it just needs more time, " +
+    "raise --settle";
+}
+
+/** Blames a restart of one of these nodes after a given time. Returns null if there was none. */
+export function explainRestart(
+  { plan }: RunRecord,
+  nodes: readonly number[],
+  since: Millis,
+): string | null {
+  const restart = plan.restarts.find(({ process, atMs }) =>
+    nodes.includes(process) && atMs > since
+  );
+  if (restart === undefined) return null;
+  return `n${restart.process} was killed, and restarted ${at(restart.atMs)}: does it persist its ` +
+    "state before it answers, and load it at init?";
+}
+
+/** Suggests why something happened twice. */
+export function explainDuplicate({ traffic: { duplicated } }: RunRecord): string {
+  const cause = duplicated === 0
+    ? "A message may be retransmitted, or arrive by two routes"
+    : `The network duplicated ${plural(duplicated, "message")}`;
+  return `${cause}: does a node detect duplicates?`;
+}

@@ -1,0 +1,225 @@
+/**
+ * Checks a test run: whether the program followed the protocol, whether it answered, and whether
+ * its answers were correct.
+ */
+
+import { plural } from "../../base/plural.ts";
+import { briefJson, canonicalJson } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import {
+  type Finding,
+  injectedFaults,
+  type InterimVerdict,
+  type Request,
+  type RunRecord,
+  type WorkloadName,
+} from "../history/run_history.ts";
+import { explainRestart } from "./advice.ts";
+import { checkCounter } from "./counters.ts";
+import { isStillConverging } from "./eventual.ts";
+import { at, finding, inconclusive, succeeded, type Violation } from "./finding.ts";
+import { checkIsolation } from "./isolation/isolation.ts";
+import type { IsolationLevel } from "./isolation/transactions.ts";
+import { checkLogs } from "./logs.ts";
+import { checkMulticast, type ClaimedOrder } from "./multicast.ts";
+import { checkRegisters } from "./registers.ts";
+import { checkSet, SET_SCHEMAS } from "./sets.ts";
+
+const ECHO = { property: "echo", description: "An answer echoes its request" };
+const UNIQUENESS = { property: "uniqueness", description: "No id is issued twice" };
+
+function checkEcho({ requests }: RunRecord): Finding[] {
+  const mismatch = succeeded(requests, "echo").find(({ body, answer }) =>
+    answer!.echo !== body.echo
+  );
+  const violation = mismatch && {
+    sentence: `n${mismatch.node} was asked to echo ${briefJson(mismatch.body.echo)}, and answered ${
+      briefJson(mismatch.answer!.echo)
+    }`,
+    requests: [mismatch],
+  };
+  return [finding(ECHO, violation ?? null)];
+}
+
+function checkUniqueIds(record: RunRecord): Finding[] {
+  return [finding(UNIQUENESS, findDuplicateId(record))];
+}
+
+function findDuplicateId(record: RunRecord): Violation | null {
+  const issued = new Map<string, Request>();
+  for (const request of succeeded(record.requests, "generate")) {
+    const { id } = request.answer!;
+    const earlier = issued.getOrInsert(canonicalJson(id), request);
+    if (earlier === request) continue;
+    const isSame = earlier.node === request.node;
+    return {
+      sentence:
+        `n${earlier.node} gave out the id ${briefJson(id)} ${at(earlier.answeredAt)}, and ` +
+        `n${request.node} gave it out ${isSame ? "again" : "too"} ${at(request.answeredAt)}`,
+      advice: isSame
+        ? explainRestart(record, [request.node], earlier.answeredAt)
+        : "Each node counts independently: is the node's name part of its ids?",
+      requests: [earlier, request],
+    };
+  }
+  return null;
+}
+
+/** The guarantees that a program is checked against. */
+export interface Claims {
+  readonly workload: WorkloadName;
+  readonly order: readonly ClaimedOrder[];
+  /** Whether a node's deliveries and acknowledgements count even if it crashes permanently. */
+  readonly uniform: boolean;
+  readonly isolation: IsolationLevel;
+  /** The fraction of requests that must succeed within `timeoutMs`. */
+  readonly availability: number;
+  readonly timeoutMs: Millis;
+}
+
+/**
+ * `inconclusive` means that no violation was found, but too little happened to pass the program.
+ */
+export type Verdict = "right" | "wrong" | "inconclusive";
+
+/** The verdict on a test run, with its findings. */
+export interface CheckResult {
+  readonly verdict: Verdict;
+  readonly findings: readonly Finding[];
+  /** The finding that decided the verdict; null if the program passed. */
+  readonly reason: Finding | null;
+}
+
+const PROTOCOL = {
+  property: "protocol",
+  description: "Nodes keep running, print only messages, and give well-formed answers",
+};
+
+/**
+ * The error codes for a request that the program doesn't understand: not supported, and malformed.
+ */
+const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
+
+/** If a smaller fraction of the requests succeeds, hardly anything has been tested. */
+const SUCCESS_MIN = 0.1;
+
+const STILL_CONVERGING =
+  "Nodes were still changing when that time was over: if they just need more time, raise --settle";
+
+/** Checks a finished test run. */
+export function checkRun(record: RunRecord, claims: Claims): CheckResult {
+  const { nodeError, endedAt } = record;
+  // After a node error, missing data may simply not have arrived yet, so check nothing else.
+  const findings = nodeError === null
+    ? [finding(PROTOCOL, null), checkAvailability(record, claims), ...checkWorkload(record, claims)]
+    : [finding(PROTOCOL, { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt })];
+  const promised = findings.filter(({ isPromised }) => isPromised);
+  const violated = promised.filter(({ outcome }) => outcome === "violated");
+  // A run ends at the first permanent violation, when the nodes may not have caught up yet.
+  const permanent = violated.find(({ mayResolve }) => !mayResolve);
+  const reason = permanent ?? violated[0] ?? promised.find(({ outcome }) => outcome !== "holds") ??
+    null;
+  return {
+    verdict: reason === null ? "right" : violated.length > 0 ? "wrong" : "inconclusive",
+    findings: permanent === undefined
+      ? findings
+      : findings.map((each) =>
+        each.mayResolve ? inconclusive(each, "the run ended before nodes had caught up") : each
+      ),
+    reason: reason?.mayResolve && isStillConverging(record)
+      ? { ...reason, advice: STILL_CONVERGING }
+      : reason,
+  };
+}
+
+/** Returns the verdict if the run ended now. */
+export function interimVerdict(record: RunRecord, claims: Claims): InterimVerdict {
+  const { verdict, reason } = checkRun(record, claims);
+  return verdict !== "wrong" ? "right" : reason!.mayResolve ? "unsettled" : "wrong";
+}
+
+function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
+  const { workload, order, uniform, isolation } = claims;
+  switch (workload) {
+    case "echo":
+      return checkEcho(record);
+    case "unique-ids":
+      return checkUniqueIds(record);
+    case "broadcast":
+    case "g-set":
+      return checkSet(record, SET_SCHEMAS[workload], uniform);
+    case "multicast":
+      return checkMulticast(record, order, uniform);
+    case "g-counter":
+    case "pn-counter":
+      return checkCounter(record, uniform);
+    case "kafka":
+      return checkLogs(record, uniform);
+    case "lin-kv":
+      return checkRegisters(record);
+    case "txn-rw-register":
+      return checkIsolation(record, "registers", isolation);
+    case "txn-list-append":
+      return checkIsolation(record, "lists", isolation);
+  }
+}
+
+/** A program that rejects every request never gives a wrong answer, but it must not pass. */
+function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claims): Finding {
+  const share = `${Number((100 * availability).toFixed(3))}%`;
+  const property = {
+    property: "availability",
+    description: availability > 0
+      ? `${share} of the requests to running nodes succeed in time`
+      : "A tenth of the requests succeed, and some of each type",
+  };
+  const down = injectedFaults(record).filter(({ process }) => process !== null);
+  const asked = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
+    !isFinal &&
+    !down.some(({ process, at, end }) =>
+      process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
+      requestedAt <= (end ?? Infinity)
+    )
+  );
+  const unsuccessful = asked.filter(({ outcome, requestedAt, answeredAt }) =>
+    outcome !== "ok" || answeredAt - requestedAt > timeoutMs
+  );
+  if (asked.length - unsuccessful.length < availability * asked.length - 1e-9) {
+    const sentence = `${unsuccessful.length.toLocaleString("en-US")} of ${
+      plural(asked.length, "request")
+    } didn't succeed in time, and ${share} must; the first: ${describeOutcome(unsuccessful[0]!)}`;
+    return finding(property, { sentence, requests: [unsuccessful[0]!] });
+  }
+  if (record.requests.every(({ isFinal }) => isFinal)) {
+    return inconclusive(property, "no request was sent");
+  }
+  for (const [type, ofSameType] of Map.groupBy(record.requests, ({ body }) => body.type)) {
+    if (ofSameType.some(({ outcome }) => outcome === "ok")) continue;
+    const sentence = `no ${type} succeeded; the last of ${ofSameType.length}: ${
+      describeOutcome(ofSameType.at(-1)!)
+    }`;
+    const isRefused = ofSameType.every(({ answer }) => UNSUPPORTED_CODES.includes(answer?.code));
+    if (!isRefused) return inconclusive(property, sentence);
+    const advice = "Is this the workload that the program was written for?";
+    return finding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
+  }
+  const successes = asked.filter(({ outcome }) => outcome === "ok").length;
+  if (successes < SUCCESS_MIN * asked.length) {
+    const share = `only ${successes} of ${plural(asked.length, "request")} succeeded`;
+    return inconclusive(
+      property,
+      `${share}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
+    );
+  }
+  return finding(property, null);
+}
+
+function describeOutcome(
+  { node, body, answer, outcome, requestedAt, answeredAt }: Request,
+): string {
+  const asked = `n${node} was asked ${briefJson(body)} ${at(requestedAt)}`;
+  if (answer === null) return `${asked}, and never answered`;
+  if (outcome === "ok") return `${asked}, and answered only ${at(answeredAt)}`;
+  const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
+  return `${asked}, and answered with error ${answer.code}${text}`;
+}

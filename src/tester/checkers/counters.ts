@@ -1,0 +1,136 @@
+/**
+ * Checks `g-counter` and `pn-counter`: eventually, each node's value is the sum of all acknowledged
+ * adds plus some subset of the indeterminate ones.
+ */
+
+import { sumBy } from "../../base/sum.ts";
+import { plural } from "../../base/plural.ts";
+import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import { explainDuplicate, explainMissing } from "./advice.ts";
+import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
+import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
+
+const INTEGRITY = {
+  property: "integrity",
+  description: "No read is outside the range that the adds so far allow",
+};
+const VALIDITY = {
+  property: "validity",
+  description: "Eventually, each node counts each acknowledged add exactly once",
+};
+const AGREEMENT = {
+  property: "agreement",
+  description: "Eventually, all nodes have the same value",
+};
+
+const deltaOf = ({ body }: Request) => body.delta as number;
+const valueOf = ({ answer }: Request) => answer!.value as number;
+
+export function checkCounter(record: RunRecord, isUniform: boolean): Finding[] {
+  const adds = ofType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
+  const { latest, unanswered } = finalAnswers(record, "read");
+  const isRequired = requiredWrites(record, isUniform);
+  return [
+    finding(INTEGRITY, first(findOutOfRange(record, adds))),
+    finding(VALIDITY, unanswered ?? first(findWrongSums(record, adds, isRequired, latest))),
+    finding(AGREEMENT, findDifference(record, latest)),
+  ];
+}
+
+function* findOutOfRange(record: RunRecord, adds: readonly Request[]): Generator<Violation> {
+  const reads = succeeded(record.requests, "read").sort((a, b) => a.answeredAt - b.answeredAt);
+  let min = 0;
+  let max = 0;
+  let next = 0;
+  for (const read of reads) {
+    for (; next < adds.length && adds[next]!.requestedAt <= read.answeredAt; next++) {
+      min += Math.min(0, deltaOf(adds[next]!));
+      max += Math.max(0, deltaOf(adds[next]!));
+    }
+    const value = valueOf(read);
+    if (value >= min && value <= max) continue;
+    const bound = value > max ? `at most ${max}` : `at least ${min}`;
+    yield {
+      sentence: `n${read.node} showed ${value} ${at(read.answeredAt)}, but the ${
+        plural(next, "add")
+      } until then can come to ${bound}, unless one is counted twice`,
+      advice: explainDuplicate(record),
+      requests: [read],
+    };
+  }
+}
+
+function* findWrongSums(
+  record: RunRecord,
+  adds: readonly Request[],
+  isRequired: (add: Request) => boolean,
+  finalReads: readonly Request[],
+): Generator<Violation> {
+  const required = adds.filter(isRequired);
+  const sum = sumBy(required, deltaOf);
+  const indeterminate = adds.filter((add) => !isRequired(add)).map(deltaOf);
+  const isPossible = subsetSums(indeterminate);
+  for (const read of finalReads) {
+    if (isPossible(valueOf(read) - sum)) continue;
+    const detail = indeterminate.length === 0
+      ? ""
+      : `, and the difference isn't among the ${indeterminate.length} that may have happened`;
+    yield {
+      sentence: `${formatRunEnd(record)}, n${read.node} shows ${valueOf(read)}, but the ${
+        plural(required.length, "acknowledged add")
+      } come${required.length === 1 ? "s" : ""} to ${sum}${detail}`,
+      advice: explainWrongSum(record, adds, read, valueOf(read) > sum),
+      requests: [read],
+      mayResolve: true,
+    };
+  }
+}
+
+/** A sum doesn't show which add is missing, so the advice is based on the injected faults. */
+function explainWrongSum(
+  record: RunRecord,
+  adds: readonly Request[],
+  { node }: Request,
+  isTooHigh: boolean,
+): string {
+  const { plan: { cuts, restarts }, traffic: { lost, cut, duplicated } } = record;
+  const onlyGrows = adds.every((add) => deltaOf(add) > 0);
+  const mayBeMissing = lost + cut + restarts.length > 0;
+  if (onlyGrows ? isTooHigh : duplicated > 0 && !mayBeMissing) return explainDuplicate(record);
+  const part = cuts[0]?.parts.find((each) => !each.includes(node));
+  const from = restarts[0]?.process ?? part?.[0] ?? (node + 1) % record.nodes;
+  const since = restarts.length > 0 ? 0 : cuts[0]?.fromMs ?? 0;
+  if (mayBeMissing || record.traffic.messages === 0) {
+    return explainMissing(record, from, node, since);
+  }
+  return "No message was lost: can one node's add overwrite another one's, or a late message a " +
+    "newer one?";
+}
+
+/**
+ * Returns a predicate for whether a subset of the numbers has a given sum. Bit i of a bigint stands
+ * for the lowest possible sum plus i. Equal numbers are taken in bundles of 1, 2, 4, ..., which can
+ * make up any count.
+ */
+function subsetSums(numbers: readonly number[]): (sum: number) => boolean {
+  const lowest = sumBy(numbers, (number) => Math.min(0, number));
+  let sums = 1n;
+  // Omitting a negative number is the same as adding its magnitude to the lowest sum.
+  for (const [amount, { length }] of Map.groupBy(numbers, Math.abs)) {
+    for (let left = length, bundle = 1; left > 0; left -= bundle, bundle *= 2) {
+      sums |= sums << BigInt(amount * Math.min(bundle, left));
+    }
+  }
+  return (sum) => sum >= lowest && (sums >> BigInt(sum - lowest) & 1n) === 1n;
+}
+
+function findDifference(record: RunRecord, [one, ...rest]: readonly Request[]): Violation | null {
+  const other = rest.find((read) => valueOf(read) !== valueOf(one!));
+  if (one === undefined || other === undefined) return null;
+  return {
+    sentence: `${formatRunEnd(record)}, n${one.node} shows ${valueOf(one)}, ` +
+      `and n${other.node} shows ${valueOf(other)}`,
+    requests: [one, other],
+    mayResolve: true,
+  };
+}

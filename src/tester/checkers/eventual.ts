@@ -1,0 +1,72 @@
+/**
+ * Helpers for checking eventual consistency: which writes must survive, and each node's final
+ * state.
+ */
+
+import { canonicalJson } from "../../base/json_text.ts";
+import { allNodes, crashedNodes, type Request, type RunRecord } from "../history/run_history.ts";
+import { seconds, type Violation } from "./finding.ts";
+
+/**
+ * Returns a predicate for whether a write must be visible eventually. Writes acknowledged by a node
+ * that crashes permanently may be lost, unless the program claims to be uniform.
+ */
+export function requiredWrites(record: RunRecord, isUniform: boolean): (write: Request) => boolean {
+  const crashed = crashedNodes(record);
+  return ({ outcome, node }) => outcome === "ok" && (isUniform || !crashed.has(node));
+}
+
+/** The final answers of the live nodes. */
+export interface FinalAnswers {
+  /** The latest successful request of each node that has one. */
+  readonly latest: readonly Request[];
+  /** The violation if a node has no successful request; otherwise null. */
+  readonly unanswered: Violation | null;
+}
+
+/** Collects the answers to the final requests of a type. */
+export function finalAnswers(record: RunRecord, type: string): FinalAnswers {
+  const asked = new Map<number, Request>();
+  const answered = new Map<number, Request>();
+  for (const request of record.requests) {
+    if (!request.isFinal || request.body.type !== type) continue;
+    asked.set(request.node, request);
+    if (request.outcome === "ok") answered.set(request.node, request);
+  }
+  const latest = allNodes(record).flatMap((node) => answered.get(node) ?? []);
+  const pending = asked.values().find(({ node }) => !answered.has(node));
+  if (pending === undefined) return { latest, unanswered: null };
+  const how = pending.answer === null ? "no" : "only an error to a";
+  return {
+    latest,
+    unanswered: {
+      sentence: `n${pending.node} answered ${how} ${type} ${formatRunEnd(record)}`,
+      advice: "Does it still wait for a message that was lost?",
+      requests: [pending],
+      mayResolve: true,
+    },
+  };
+}
+
+/** Whether a node delivered or returned something new in the last quarter of the settling time. */
+export function isStillConverging({ requests, deliveries, healedAt, endedAt }: RunRecord): boolean {
+  const since = endedAt - (endedAt - healedAt) / 4;
+  const seenByNode = new Map<number, Set<string>>();
+  for (const { isFinal, node, answer, answeredAt } of requests) {
+    if (!isFinal || answer === null) continue;
+    const seen = seenByNode.getOrInsertComputed(node, () => new Set());
+    const content = answer.value ?? answer.messages ?? answer.msgs;
+    // Sets are unordered, and Go iterates over a map in a different order each time.
+    const text = canonicalJson(
+      Array.isArray(content) ? content.map(canonicalJson).sort() : content,
+    );
+    if (answeredAt > since && seen.size > 0 && !seen.has(text)) return true;
+    seen.add(text);
+  }
+  return (deliveries.at(-1)?.at ?? -Infinity) > since;
+}
+
+/** Formats the end of a run: "10.0 s after the end of requests and faults". */
+export function formatRunEnd({ healedAt, endedAt }: RunRecord): string {
+  return `${seconds(Math.max(0, endedAt - healedAt), 1)} after the end of requests and faults`;
+}

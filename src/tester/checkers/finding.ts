@@ -1,0 +1,76 @@
+/** Builds a checker's finding for one property, and formats the phrases that all checkers share. */
+
+import type { Millis } from "../../base/process.ts";
+import type { Finding, Request, Witness } from "../history/run_history.ts";
+
+/** A property's name and description. */
+export type Property =
+  & Pick<Finding, "property" | "description">
+  & Partial<Pick<Finding, "isPromised">>;
+
+export interface Violation {
+  /** Without a full stop. */
+  readonly sentence: string;
+  readonly advice?: string | null;
+  /** The requests that show the violation. The last one makes it observable. */
+  readonly requests: readonly Request[];
+  /** Overrides, for violations that the requests alone don't locate. */
+  readonly nodes?: readonly number[];
+  readonly at?: Millis;
+  readonly deliveries?: Witness["deliveries"];
+  /** Whether the violation would disappear once the nodes catch up. */
+  readonly mayResolve?: boolean;
+}
+
+/** Creates the finding for a violation, or the finding that the property holds if there is none. */
+export function finding(property: Property, violation: Violation | null): Finding {
+  const holding: Finding = {
+    isPromised: true,
+    ...property,
+    outcome: "holds",
+    sentence: null,
+    advice: null,
+    mayResolve: false,
+    witness: null,
+  };
+  if (violation === null) return holding;
+  const { sentence, advice = null, requests, deliveries = [], mayResolve = false } = violation;
+  const nodes = [...new Set(violation.nodes ?? requests.map(({ node }) => node))];
+  const at = violation.at ?? Math.max(...requests.map(observedAt));
+  const witness = { nodes, at, requests, deliveries };
+  return { ...holding, outcome: "violated", sentence, advice, mayResolve, witness };
+}
+
+/** Creates an inconclusive finding with its reason. */
+export function inconclusive(property: Property, sentence: string): Finding {
+  return { ...finding(property, null), outcome: "inconclusive", sentence };
+}
+
+/** Returns the first violation, or null. */
+export function first(violations: Iterable<Violation>): Violation | null {
+  for (const violation of violations) return violation;
+  return null;
+}
+
+function observedAt({ requestedAt, answeredAt }: Request): Millis {
+  return answeredAt < Infinity ? answeredAt : requestedAt;
+}
+
+/** Formats a time: "at 1.203 s". */
+export function at(ms: Millis): string {
+  return `at ${seconds(ms)}`;
+}
+
+/** Formats a duration: "1.203 s". */
+export function seconds(ms: Millis, digits = 3): string {
+  return `${(ms / 1000).toFixed(digits)} s`;
+}
+
+export function ofType(requests: readonly Request[], type: string): Request[] {
+  return requests.filter(({ body }) => body.type === type);
+}
+
+/** Returns the successful requests of one type. */
+export function succeeded(requests: readonly Request[], type: string): Request[] {
+  return requests.filter(({ body, outcome }) => outcome === "ok" && body.type === type);
+}

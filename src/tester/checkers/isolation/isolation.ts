@@ -1,0 +1,117 @@
+/**
+ * Checks the isolation levels of `txn-rw-register` and `txn-list-append`.
+ *
+ * Each level forbids some anomalies that are visible in one or two transactions, and cycles of
+ * certain kinds of dependency. A cycle means that no order of the transactions explains what they
+ * read.
+ */
+
+import type { Finding, RunRecord } from "../../history/run_history.ts";
+import { finding, type Violation } from "../finding.ts";
+import { type Dependency, type DependencyKind, findCycle } from "./dependencies.ts";
+import { inferFromLists } from "./list_versions.ts";
+import { inferFromRegisters } from "./register_versions.ts";
+import { ISOLATION_LEVELS, type IsolationLevel, Transactions } from "./transactions.ts";
+
+/**
+ * A level's description, the kinds of dependency that must be acyclic, and the name of such a
+ * cycle.
+ */
+interface Level {
+  readonly description: string;
+  readonly kinds: readonly DependencyKind[];
+  readonly cycle: string;
+}
+
+const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
+  "read-uncommitted": {
+    description:
+      "Reads return only values that were written, and writes have one order across all keys",
+    kinds: ["ww"],
+    cycle: "A cycle of writes (G0)",
+  },
+  "read-committed": {
+    description: "Reads return only committed values",
+    kinds: ["ww", "wr"],
+    cycle: "A circular flow of information (G1c)",
+  },
+  "snapshot-isolation": {
+    description: "A transaction reads from one state, and no update is lost",
+    kinds: ["ww", "wr", "rw"],
+    cycle: "A read skew (G-single, G-nonadjacent)",
+  },
+  "serializable": {
+    description: "Transactions appear to run one after the other",
+    kinds: ["ww", "wr", "rw", "forced"],
+    cycle: "A cycle with anti-dependencies (G2), such as a write skew",
+  },
+  "strict-serializable": {
+    description:
+      "Transactions appear to run one after the other, each between its request and its answer",
+    kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
+    cycle: "A stale read or write",
+  },
+};
+
+/** Checks all levels. Those up to `claimed` are promised. */
+export function checkIsolation(
+  { requests }: RunRecord,
+  of: "registers" | "lists",
+  claimed: IsolationLevel,
+): Finding[] {
+  const history = new Transactions(requests);
+  if (of === "lists") inferFromLists(history);
+  else inferFromRegisters(history);
+  addRealTime(history);
+  let violation: Violation | null = null;
+  return ISOLATION_LEVELS.map((property, index) => {
+    violation ??= history.anomalies.get(property) ?? findCycleAt(property, history);
+    const isPromised = index <= ISOLATION_LEVELS.indexOf(claimed);
+    return finding({ property, description: LEVELS[property].description, isPromised }, violation);
+  });
+}
+
+/**
+ * Orders each transaction before all that started after it ended. They are linked through a chain
+ * with one vertex for each end, which takes far fewer edges than linking each pair.
+ */
+function addRealTime(history: Transactions): void {
+  const { length } = history.requests;
+  const ended = [...history.succeeded()].map(([number]) => number)
+    .sort((a, b) => history.endTime(a) - history.endTime(b));
+  for (const [index, number] of ended.entries()) {
+    history.addDependency(
+      number,
+      length + index,
+      "time",
+      (a, b) => `${a} had ended before ${b} began`,
+    );
+    history.addDependency(length + index, length + index + 1, "time", null);
+  }
+  let endedCount = 0;
+  for (const [number, { requestedAt }] of history.requests.entries()) {
+    while (endedCount < ended.length && history.endTime(ended[endedCount]!) < requestedAt) {
+      endedCount++;
+    }
+    if (endedCount > 0) history.addDependency(length + endedCount - 1, number, "time", null);
+  }
+}
+
+function findCycleAt(level: IsolationLevel, history: Transactions): Violation | null {
+  const { kinds, cycle: name } = LEVELS[level];
+  const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
+  const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
+  if (anyCycle === null) return null;
+  // Prefer a cycle without these kinds, which are the hardest to follow and seldom needed.
+  const simpleCycle = findCycle(
+    dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
+    level === "snapshot-isolation",
+  );
+  const cycle = (simpleCycle ?? anyCycle).filter(({ explain }) => explain !== null);
+  const describe = (...names: string[]) =>
+    `no order explains these transactions: ${
+      cycle.map(({ explain }: Dependency, i) => explain!(names[i]!, names[(i + 1) % names.length]!))
+        .join("; ")
+    }`;
+  return history.violation(cycle.map(({ from }) => from), describe, name);
+}

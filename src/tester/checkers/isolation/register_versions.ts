@@ -1,0 +1,135 @@
+/**
+ * Infers dependencies from transactions on registers.
+ *
+ * A register doesn't show the order of its writes. Only these facts are certain: the empty state
+ * came first; a transaction that reads a value and then writes follows that value; and where real
+ * time counts, so does a transaction that starts after the value was observed. `forced_orders.ts`
+ * derives more from them. So the checker may miss a rare anomaly, but never reports a false one.
+ */
+
+import { briefJson } from "../../../base/json_text.ts";
+import { forceOrders } from "./forced_orders.ts";
+import type { MicroOp, Transactions, Write } from "./transactions.ts";
+
+/** A value of a key, and the transactions that read it. */
+interface Version {
+  /** Null for the initial state, in which the key has no value. */
+  readonly write: Write | null;
+  readonly readers: number[];
+  /** The readers that then wrote the key. */
+  readonly overwriters: Set<number>;
+}
+
+/** Records the dependencies, and the anomalies that need no cycle. */
+export function inferFromRegisters(history: Transactions): void {
+  const keys = new Map<number, Map<Write | null, Version>>();
+  const versionOf = (key: number, write: Write | null) =>
+    keys.getOrInsertComputed(key, () => new Map())
+      .getOrInsertComputed(write, () => ({ write, readers: [], overwriters: new Set() }));
+  for (const [number, steps] of history.succeeded()) {
+    for (const [index, [kind, key, value]] of steps.entries()) {
+      versionOf(key, null);
+      if (kind !== "r" || readsOwnWrite(history, number, steps, index)) continue;
+      const write = value === null ? null : history.writerOf(number, key, value);
+      if (value !== null && write === null) continue;
+      if (write !== null) history.readFrom(number, write);
+      if (write?.isLast === false || write?.by === number) continue;
+      const { readers, overwriters } = versionOf(key, write);
+      readers.push(number);
+      const writesLater = steps.some((step, i) => i > index && step[0] === "w" && step[1] === key);
+      if (writesLater) overwriters.add(number);
+    }
+  }
+  for (const [key, versions] of keys) {
+    const writes = history.committedTo(key).filter(({ isLast }) => isLast);
+    for (const write of writes) versionOf(key, write);
+    for (const version of versions.values()) orderVersion(history, key, version, writes);
+  }
+  const versions = [...keys.values()].flatMap((own) => [...own.values()]);
+  forceOrders(history, versions.flatMap(({ write, readers }) => write ? [{ write, readers }] : []));
+}
+
+/**
+ * Whether a read returned its own transaction's write. Records an anomaly if the transaction is
+ * internally inconsistent.
+ */
+function readsOwnWrite(
+  history: Transactions,
+  number: number,
+  steps: readonly MicroOp[],
+  index: number,
+): boolean {
+  const [, key, value] = steps[index]!;
+  const before = steps.slice(0, index).findLast((step) => step[1] === key);
+  const read = `read ${briefJson(value)} from key ${key}`;
+  if (
+    steps.some((step, i) => i > index && step[0] === "w" && step[1] === key && step[2] === value)
+  ) {
+    history.addAnomaly(
+      "read-uncommitted",
+      [number],
+      (a) => `${a} ${read} before it wrote that itself`,
+    );
+  }
+  if (before === undefined) return false;
+  if (before[2] === value) return before[0] === "w";
+  const did = `${before[0] === "w" ? "written" : "read"} ${briefJson(before[2])}`;
+  history.addAnomaly(
+    "snapshot-isolation",
+    [number],
+    (a) => `${a} ${read} after it had ${did} there`,
+  );
+  return false;
+}
+
+/** Orders a version and its readers before the writes that are known to follow it. */
+function orderVersion(
+  history: Transactions,
+  key: number,
+  version: Version,
+  writes: readonly Write[],
+): void {
+  const { write, readers, overwriters } = version;
+  const found = write === null ? `found key ${key} empty` : `read ${write.value} from key ${key}`;
+  if (overwriters.size > 1) {
+    const describe = (a: string, b: string) => `${a} and ${b} both ${found}, and both wrote it`;
+    history.addAnomaly(
+      "snapshot-isolation",
+      [...overwriters].slice(0, 2),
+      describe,
+      "A lost update (P4)",
+    );
+  }
+  const seenAt = write === null ? -Infinity : readers.reduce(
+    (min, each) => Math.min(min, history.endTime(each)),
+    history.endTime(write.by),
+  );
+  const lastReadAt = readers.reduce(
+    (max, each) => Math.max(max, history.requests[each]!.requestedAt),
+    -1,
+  );
+  for (const { by, value } of writes) {
+    if (by === write?.by) continue;
+    const isKnown = write === null || overwriters.has(by);
+    if (isKnown || seenAt < history.requests[by]!.requestedAt) {
+      const explain = (a: string, b: string) => `${a} ${found}, which ${b} replaced with ${value}`;
+      for (const reader of readers) {
+        history.addDependency(reader, by, isKnown ? "rw" : "time", explain);
+      }
+    }
+    if (write === null) continue;
+    if (isKnown) {
+      history.addDependency(
+        write.by,
+        by,
+        "ww",
+        (a, b) => `${b} ${found}, which ${a} wrote, and replaced it`,
+      );
+    } else if (history.endTime(by) < lastReadAt) {
+      const explain = (a: string, b: string) =>
+        `after ${a} had written ${value} and ended, another transaction ${found}, which ${b} ` +
+        "wrote";
+      history.addDependency(by, write.by, "survival", explain);
+    }
+  }
+}

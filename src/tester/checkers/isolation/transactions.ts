@@ -1,0 +1,160 @@
+/**
+ * Transactions as clients observed them, and the dependencies and anomalies inferred from them.
+ *
+ * Each value is written to a key only once, so a read identifies its writer.
+ */
+
+import { briefJson } from "../../../base/json_text.ts";
+import type { Request } from "../../history/run_history.ts";
+import { at, type Violation } from "../finding.ts";
+import type { Dependency, DependencyKind } from "./dependencies.ts";
+
+/** From weakest to strongest. Each level forbids everything that the earlier ones do. */
+export const ISOLATION_LEVELS = [
+  "read-uncommitted",
+  "read-committed",
+  "snapshot-isolation",
+  "serializable",
+  "strict-serializable",
+] as const;
+
+export type IsolationLevel = (typeof ISOLATION_LEVELS)[number];
+
+/** A micro-operation of a transaction: a read or a write. */
+export type MicroOp = readonly [kind: string, key: number, value: unknown];
+
+/** The write that produced a value. */
+export interface Write {
+  readonly by: number;
+  readonly key: number;
+  readonly value: unknown;
+  /** The same transaction's previous write to the key. */
+  readonly previous: Write | null;
+  /** Whether this is the transaction's last write to the key. */
+  isLast: boolean;
+}
+
+/** The transactions of a test run, numbered in request order. */
+export class Transactions {
+  readonly requests: readonly Request[];
+  readonly dependencies: Dependency[] = [];
+  /** The first anomaly that needs no cycle, keyed by the weakest level that forbids it. */
+  readonly anomalies = new Map<IsolationLevel, Violation>();
+  /** By key and value. */
+  readonly #writes = new Map<number, Map<unknown, Write>>();
+  readonly #observed = new Set<number>();
+
+  constructor(requests: readonly Request[]) {
+    this.requests = requests;
+    for (const [by, { body }] of requests.entries()) {
+      const latest = new Map<number, Write>();
+      for (const [kind, key, value] of body.txn as readonly MicroOp[]) {
+        if (kind === "r") continue;
+        const write = { by, key, value, previous: latest.get(key) ?? null, isLast: true };
+        if (write.previous !== null) write.previous.isLast = false;
+        latest.set(key, write);
+        this.#writes.getOrInsertComputed(key, () => new Map()).set(value, write);
+      }
+    }
+  }
+
+  /** Yields the number and the completed steps of each successful transaction. */
+  *succeeded(): Generator<readonly [number, readonly MicroOp[]]> {
+    for (const [number, { outcome, answer }] of this.requests.entries()) {
+      if (outcome === "ok") yield [number, answer!.txn as readonly MicroOp[]];
+    }
+  }
+
+  /**
+   * Returns the writes to a key that are known to have committed. Call this only after all reads
+   * have been processed.
+   */
+  committedTo(key: number): Write[] {
+    return [...this.#writes.get(key)?.values() ?? []].filter(({ by }) =>
+      this.requests[by]!.outcome === "ok" || this.#observed.has(by)
+    );
+  }
+
+  /**
+   * Returns the write that produced a value that was read. If no write can have done so, records an
+   * anomaly and returns null.
+   */
+  writerOf(reader: number, key: number, value: unknown): Write | null {
+    const write = this.#writes.get(key)?.get(value);
+    const read = `read ${briefJson(value)} from key ${key}`;
+    if (write === undefined || this.requests[write.by]!.requestedAt > this.endTime(reader)) {
+      const describe = (a: string) => `${a} ${read}, which no transaction had written`;
+      // Values start at 1, so this is some language's default value.
+      const advice = value === 0 ? "A key without a value must be read as null" : undefined;
+      this.addAnomaly("read-uncommitted", [reader], describe, advice);
+      return null;
+    }
+    if (this.requests[write.by]!.outcome === "failed") {
+      const describe = (a: string, b: string) =>
+        `${b} ${read}, although ${a}, which wrote it, aborted`;
+      this.addAnomaly("read-committed", [write.by, reader], describe, "An aborted read (G1a)");
+      return null;
+    }
+    this.#observed.add(write.by);
+    return write;
+  }
+
+  /** Records that a transaction observed a write as the latest one to its key. */
+  readFrom(reader: number, { by, key, value, isLast }: Write): void {
+    const read = `read ${value} from key ${key}`;
+    this.addDependency(by, reader, "wr", (a, b) => `${b} ${read}, which ${a} wrote`);
+    if (isLast || by === reader) return;
+    const describe = (a: string, b: string) =>
+      `${b} ${read}, which ${a} wrote before it wrote again`;
+    this.addAnomaly("read-committed", [by, reader], describe, "An intermediate read (G1b)");
+  }
+
+  /** Returns the time by which a transaction is known to have ended. */
+  endTime(number: number): number {
+    const { outcome, answeredAt } = this.requests[number]!;
+    return outcome === "ok" ? answeredAt : Infinity;
+  }
+
+  addDependency(
+    from: number,
+    to: number,
+    kind: DependencyKind,
+    explain: Dependency["explain"],
+  ): void {
+    if (from !== to) this.dependencies.push({ from, to, kind, explain });
+  }
+
+  /**
+   * Records an anomaly, unless the level already has one.
+   *
+   * @param describe Receives the names of the transactions.
+   */
+  addAnomaly(
+    level: IsolationLevel,
+    involved: readonly number[],
+    describe: (...names: string[]) => string,
+    kind?: string,
+  ): void {
+    if (!this.anomalies.has(level)) {
+      this.anomalies.set(level, this.violation(involved, describe, kind));
+    }
+  }
+
+  /** Creates a violation that names the transactions T1, T2, and so on. */
+  violation(
+    involved: readonly number[],
+    describe: (...names: string[]) => string,
+    kind?: string,
+  ): Violation {
+    const requests = involved.map((number) => this.requests[number]!);
+    const legend = requests.map(({ node, body, answer, outcome, requestedAt }, i) => {
+      const steps = briefJson((outcome === "ok" ? answer! : body).txn, 120);
+      return `T${i + 1} is ${steps}, sent to n${node} ${at(requestedAt)}`;
+    });
+    return {
+      sentence: describe(...involved.map((_, i) => `T${i + 1}`)),
+      advice: [...kind === undefined ? [] : [kind], ...legend].join(". "),
+      requests,
+    };
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * Checks `kafka`: append-only logs in which each message has a unique offset. Offsets may have
+ * gaps, and a poll may be arbitrarily short and stale, but it must not skip messages.
+ */
+
+import { briefJson } from "../../base/json_text.ts";
+import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import { explainDuplicate, explainMissing } from "./advice.ts";
+import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
+import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
+
+const PROPERTIES = {
+  integrity: "A log contains only messages that were sent to it, and no duplicates",
+  uniqueness: "Every client sees the same message at an offset",
+  order: "Offsets grow: within a poll, and from one send of a client to its next",
+  completeness: "A poll skips no message between its start offset and its last message",
+  resumption: "A consumer that starts at the committed offset skips no uncommitted message",
+  validity: "Eventually, every acknowledged message can be polled at every node",
+} as const;
+
+type Entry = readonly [offset: number, message: unknown];
+
+/** A message at an offset, as observed in the answer to a send or a poll. */
+interface Observation {
+  readonly key: string;
+  readonly offset: number;
+  readonly message: unknown;
+  readonly request: Request;
+}
+
+/** By key: the first observation of each offset that must survive, in offset order. */
+type Logs = ReadonlyMap<string, readonly Observation[]>;
+
+export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
+  const { requests } = record;
+  const observations = requests.flatMap(observationsIn);
+  const isRequired = requiredWrites(record, isUniform);
+  const required = observations.filter(({ request }) => isRequired(request));
+  const logs = buildLogs(required);
+  const violations: Record<keyof typeof PROPERTIES, Violation | null> = {
+    integrity: first(findUnsent(record, observations)) ?? first(findDuplicates(record, required)),
+    uniqueness: first(findOffsetConflicts(required)),
+    order: first(findOutOfOrder(requests)),
+    completeness: first(findGaps(requests.filter(isRequired), logs)),
+    resumption: first(findSkipped(requests, logs)),
+    validity: finalAnswers(record, "poll").unanswered ?? first(findUnseen(record, logs)),
+  };
+  return Object.entries(PROPERTIES).map(([property, description]) =>
+    finding({ property, description }, violations[property as keyof typeof PROPERTIES])
+  );
+}
+
+function entriesIn({ answer }: Request): [key: string, entries: readonly Entry[]][] {
+  const logs = (answer!.msgs ?? {}) as Readonly<Record<string, readonly Entry[] | null>>;
+  return Object.entries(logs).map(([key, entries]) => [key, entries ?? []]);
+}
+
+function offsetsOf(body: Request["answer"]): Readonly<Record<string, number>> {
+  return (body!.offsets ?? {}) as Readonly<Record<string, number>>;
+}
+
+function observationsIn(request: Request): Observation[] {
+  const { body, answer, outcome } = request;
+  if (outcome !== "ok") return [];
+  if (body.type === "send") {
+    return [{ key: String(body.key), offset: Number(answer!.offset), message: body.msg, request }];
+  }
+  if (body.type !== "poll") return [];
+  return entriesIn(request).flatMap(([key, entries]) =>
+    entries.map(([offset, message]) => ({ key, offset, message, request }))
+  );
+}
+
+function buildLogs(observations: readonly Observation[]): Logs {
+  return new Map([...Map.groupBy(observations, ({ key }) => key)].map(([key, ofKey]) => {
+    const byOffset = Map.groupBy(ofKey, ({ offset }) => offset);
+    return [
+      key,
+      [...byOffset.values()].map(([earliest]) => earliest!).sort((a, b) => a.offset - b.offset),
+    ];
+  }));
+}
+
+/** Formats an observation: `n0 put 17 at offset 3 of log "2" at 1.203 s`. */
+function describe(
+  { key, offset, message, request: { node, body, answeredAt } }: Observation,
+): string {
+  return `n${node} ${body.type === "send" ? "put" : "showed"} ${briefJson(message)} at offset ` +
+    `${offset} of log ${briefJson(key)} ${at(answeredAt)}`;
+}
+
+function* findUnsent(
+  record: RunRecord,
+  observations: readonly Observation[],
+): Generator<Violation> {
+  const sends = new Map(ofType(record.requests, "send").map((send) => [send.body.msg, send]));
+  for (const observation of observations) {
+    const { key, message, request } = observation;
+    const send = sends.get(message);
+    if (send?.body.key !== key) {
+      yield {
+        sentence: `${describe(observation)}, but no client sent it there`,
+        requests: [request],
+      };
+    } else if (send.outcome === "failed") {
+      yield {
+        sentence: `${describe(observation)}, although n${send.node} had refused it with error ${
+          send.answer!.code
+        }`,
+        requests: [send, request],
+      };
+    }
+  }
+}
+
+function* findDuplicates(
+  record: RunRecord,
+  observations: readonly Observation[],
+): Generator<Violation> {
+  const seen = new Map<unknown, Observation>();
+  for (const observation of observations) {
+    const earlier = seen.getOrInsert(observation.message, observation);
+    if (earlier.offset === observation.offset) continue;
+    yield {
+      sentence: `one message has two offsets: ${describe(earlier)}, and ${describe(observation)}`,
+      advice: explainDuplicate(record),
+      requests: [earlier.request, observation.request],
+    };
+  }
+}
+
+function* findOffsetConflicts(observations: readonly Observation[]): Generator<Violation> {
+  const seen = new Map<string, Observation>();
+  for (const observation of observations) {
+    const earlier = seen.getOrInsert(`${observation.offset} ${observation.key}`, observation);
+    if (earlier.message === observation.message) continue;
+    yield {
+      sentence: `one offset has two messages: ${describe(earlier)}, and ${describe(observation)}`,
+      advice: "Can two sends take the same offset, at two nodes or at the same time?",
+      requests: [earlier.request, observation.request],
+    };
+  }
+}
+
+function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
+  for (const poll of succeeded(requests, "poll")) {
+    for (const [key, entries] of entriesIn(poll)) {
+      const from = offsetsOf(poll.body)[key] ?? -Infinity;
+      const index = entries.findIndex(([offset], i) =>
+        i === 0 ? offset < from : offset <= entries[i - 1]![0]
+      );
+      if (index < 0) continue;
+      const [offset, message] = entries[index]!;
+      const detail = index === 0
+        ? `when it was asked to start at ${from}`
+        : `after offset ${entries[index - 1]![0]}`;
+      const sentence = `${describe({ key, offset, message, request: poll })}, ${detail}`;
+      yield { sentence, requests: [poll] };
+    }
+  }
+  const latest = new Map<string, Observation>();
+  for (const send of succeeded(requests, "send").flatMap(observationsIn)) {
+    const { request } = send;
+    const earlier = latest.get(`${request.client} ${send.key}`);
+    latest.set(`${request.client} ${send.key}`, send);
+    if (earlier === undefined || earlier.request.answeredAt > request.requestedAt) continue;
+    if (earlier.offset <= send.offset) continue;
+    yield {
+      sentence: `${describe(earlier)}, but the same client's next message at ${send.offset}`,
+      requests: [earlier.request, request],
+    };
+  }
+}
+
+function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violation> {
+  for (const poll of succeeded(requests, "poll")) {
+    for (const [key, entries] of entriesIn(poll)) {
+      const from = offsetsOf(poll.body)[key];
+      const last = entries.at(-1)?.[0];
+      if (from === undefined || last === undefined) continue;
+      const polled = new Set(entries.map(([offset]) => offset));
+      const skipped = logs.get(key)?.find(({ offset }) =>
+        offset >= from && offset < last && !polled.has(offset)
+      );
+      if (skipped === undefined) continue;
+      yield {
+        sentence:
+          `${describe(skipped)}, but n${poll.node} left it out of a poll from offset ${from} ` +
+          `to ${last} ${at(poll.answeredAt)}`,
+        advice: "A consumer moves on, and never gets it: does a poll stop at the first offset " +
+          "whose message isn't there yet?",
+        requests: [skipped.request, poll],
+      };
+    }
+  }
+}
+
+function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Violation> {
+  const commits = ofType(requests, "commit_offsets").filter(({ outcome }) => outcome !== "failed");
+  const lists = succeeded(requests, "list_committed_offsets")
+    .sort((a, b) => a.answeredAt - b.answeredAt);
+  const highest = new Map<string, number>();
+  let next = 0;
+  for (const list of lists) {
+    for (; next < commits.length && commits[next]!.requestedAt <= list.answeredAt; next++) {
+      for (const [key, offset] of Object.entries(offsetsOf(commits[next]!.body))) {
+        highest.set(key, Math.max(offset, highest.get(key) ?? offset));
+      }
+    }
+    for (const [key, listed] of Object.entries(offsetsOf(list.answer))) {
+      const done = highest.get(key) ?? -Infinity;
+      const skipped = logs.get(key)?.find(({ offset }) => offset > done && offset < listed);
+      if (skipped === undefined) continue;
+      yield {
+        sentence:
+          `n${list.node} reported ${at(list.answeredAt)} that log ${briefJson(key)} is committed ` +
+          `up to ${listed}, but no client had committed offset ${skipped.offset}`,
+        requests: [skipped.request, list],
+      };
+    }
+  }
+}
+
+function* findUnseen(record: RunRecord, logs: Logs): Generator<Violation> {
+  const finalPolls = succeeded(record.requests, "poll").filter(({ isFinal }) => isFinal);
+  for (const [node, polls] of Map.groupBy(finalPolls, ({ node }) => node)) {
+    const seen = new Set(polls.flatMap(observationsIn).map(({ message }) => message));
+    const unseen = [...logs.values()].flat().find(({ message }) => !seen.has(message));
+    if (unseen === undefined) continue;
+    const { request } = unseen;
+    yield {
+      sentence: `${describe(unseen)}, but no poll of n${node} has it ${formatRunEnd(record)}`,
+      advice: explainMissing(record, request.node, node, request.requestedAt),
+      requests: [request, polls.at(-1)!],
+      at: request.answeredAt,
+      mayResolve: true,
+    };
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * Checks `multicast` with the checkers of `mpcomm compare`, by converting each node's requests and
+ * deliveries to a journal.
+ *
+ * A message counts as multicast when its request is written to the node. Any delivery that the node
+ * had reported by then certainly happened earlier, so no false causality is inferred.
+ *
+ * A crashed node has no obligations. Its deliveries bind the others only if the program claims to
+ * be uniform, but they are always causes of its own messages (Hadzilacos and Toueg 1994).
+ */
+
+import { Journal } from "../../history/journal.ts";
+import type { Run } from "../../history/run.ts";
+import { briefJson } from "../../base/json_text.ts";
+import { checkCausal } from "../../multicast/checkers/causal.ts";
+import { checkIntegrity } from "../../multicast/checkers/integrity.ts";
+import { type CheckResult, checkRun } from "../../multicast/checkers/check_run.ts";
+import { verdictsWithLogNames } from "../../multicast/checkers/log_names.ts";
+import type { Witness } from "../../multicast/checkers/verdict.ts";
+import { MessageIndex } from "../../multicast/history/message_index.ts";
+import {
+  allNodes,
+  crashedNodes,
+  type Delivery,
+  type Finding,
+  type Request,
+  type RunRecord,
+} from "../history/run_history.ts";
+import { explainDuplicate, explainMissing } from "./advice.ts";
+import { at, finding, type Violation } from "./finding.ts";
+
+/** The orders that a program can claim. `reliable` means no order at all. */
+export const CLAIMED_ORDERS = ["reliable", "fifo", "causal", "total"] as const;
+
+export type ClaimedOrder = (typeof CLAIMED_ORDERS)[number];
+
+const DESCRIPTIONS = {
+  integrity: "A node delivers a message at most once, and only if it was multicast",
+  validity: "A node delivers its own messages, and answers each request for one",
+  agreement: "If one node delivers a message, all nodes do",
+  fifo: "Each node's messages are delivered in the order in which it multicast them",
+  causal:
+    "A message is delivered after all messages that its sender had delivered or multicast before",
+  total: "All nodes deliver in the same order",
+} as const;
+
+type Property = keyof typeof DESCRIPTIONS;
+
+const ADVICE: Readonly<Partial<Record<Property, string>>> = {
+  fifo:
+    "Messages overtake each other: is each one held back until its sender's earlier ones have " +
+    "arrived?",
+  causal: "An answer can overtake its question: is a message held back until everything that its " +
+    "sender had delivered has arrived?",
+  total:
+    "Messages arrive in a different order at each node: is each one held back until its position " +
+    "is certain, or delivered as it arrives?",
+};
+
+/** The journals of a test run, and the checkers' verdicts on them. */
+export interface CheckedDeliveries {
+  readonly run: Run;
+  readonly judgement: CheckResult;
+}
+
+/** Builds the journals and checks them. */
+export function checkDeliveries(record: RunRecord, isUniform: boolean): CheckedDeliveries {
+  const crashed = crashedNodes(record);
+  const none = new Set<number>();
+  const nonBinding = isUniform ? none : crashed;
+  const run = buildJournals(record, none, none);
+  const binding = nonBinding.size === 0 ? run : buildJournals(record, nonBinding, nonBinding);
+  // All journals are complete, but only live nodes have to deliver everything.
+  const whole = checkRun(binding);
+  const judgement = crashed.size === 0 ? whole : checkRun({ ...binding, incomplete: crashed });
+  const { validity, agreement } = judgement.verdicts;
+  const verdicts = { ...whole.verdicts, validity, agreement };
+  if (binding !== run) {
+    const causes = new MessageIndex(buildJournals(record, nonBinding, none));
+    verdicts.causal = checkCausal(
+      causes,
+      causes.logs.filter(({ process }) => !crashed.has(process)),
+    );
+    verdicts.integrity = checkIntegrity(new MessageIndex(run));
+  }
+  const names = allNodes(record).map((node) => `n${node}`);
+  return {
+    run: { ...run, incomplete: crashed },
+    judgement: { ...judgement, verdicts: verdictsWithLogNames(verdicts, names) },
+  };
+}
+
+export function checkMulticast(
+  record: RunRecord,
+  orders: readonly ClaimedOrder[],
+  isUniform: boolean,
+): Finding[] {
+  const { verdicts } = checkDeliveries(record, isUniform).judgement;
+  const promised = new Set<string>(["integrity", "validity", "agreement", ...orders]);
+  if (promised.has("causal")) promised.add("fifo");
+  return (Object.keys(DESCRIPTIONS) as Property[]).map((property) => {
+    const { witness } = verdicts[property];
+    return finding(
+      { property, description: DESCRIPTIONS[property], isPromised: promised.has(property) },
+      (property === "integrity" ? findUnknownMessage(record) : null) ??
+        (witness && toViolation(record, witness)) ??
+        (property === "validity" ? findUnanswered(record) : null),
+    );
+  });
+}
+
+/** Returns the time until the last delivery, for each message that all live nodes delivered. */
+export function lastDeliveryTimes(record: RunRecord): number[] {
+  const crashed = crashedNodes(record);
+  const requests = requestsByMessage(record);
+  const ofLiveNodes = record.deliveries.filter(({ node }) => !crashed.has(node));
+  return [...Map.groupBy(ofLiveNodes, ({ message }) => requests.get(message))].flatMap((
+    [request, deliveries],
+  ) =>
+    request && deliveries.length >= record.nodes - crashed.size
+      ? deliveries.at(-1)!.at - request.requestedAt
+      : []
+  );
+}
+
+function requestsByMessage({ requests }: RunRecord): ReadonlyMap<unknown, Request> {
+  return new Map(requests.map((request) => [request.body.message, request]));
+}
+
+function seqOf({ body }: Request): number {
+  return Number(String(body.message).split(":")[1]);
+}
+
+/**
+ * Builds a journal for each node.
+ *
+ * @param nonBinding The nodes whose deliveries don't prove that a message was multicast.
+ * @param omitted The nodes whose deliveries are omitted.
+ */
+function buildJournals(
+  record: RunRecord,
+  nonBinding: ReadonlySet<number>,
+  omitted: ReadonlySet<number>,
+): Run {
+  const journals = new Map(allNodes(record).map((node) => [node, new Journal(node)]));
+  const requests = requestsByMessage(record);
+  const delivered = new Set(
+    record.deliveries.filter(({ node }) => !nonBinding.has(node)).map(({ message }) => message),
+  );
+  const crashed = crashedNodes(record);
+  let next = 0;
+  const deliverUpTo = (end: number) => {
+    for (; next < end; next++) {
+      const { node, message, at } = record.deliveries[next]!;
+      const request = requests.get(message);
+      if (request === undefined || omitted.has(node)) continue;
+      journals.get(node)!.deliver(request.node, seqOf(request), NaN, at);
+    }
+  };
+  for (const request of record.requests) {
+    const { node, body, outcome, answer, requestedAt, deliveriesBefore } = request;
+    deliverUpTo(deliveriesBefore);
+    // An error may mean that the message wasn't multicast. So may a missing answer, but only a
+    // crash excuses that.
+    const isRequired = outcome === "ok" || answer === null && !crashed.has(node);
+    if (isRequired || outcome === "unknown" && delivered.has(body.message)) {
+      journals.get(node)!.multicast(seqOf(request), NaN, requestedAt, -1);
+    }
+  }
+  deliverUpTo(record.deliveries.length);
+  return { processes: record.nodes, journals, incomplete: new Set() };
+}
+
+/** Finds a delivery of something that isn't the name of any message. */
+function findUnknownMessage(record: RunRecord): Violation | null {
+  const requests = requestsByMessage(record);
+  const index = record.deliveries.findIndex(({ message }) => !requests.has(message));
+  const delivery = record.deliveries[index];
+  if (delivery === undefined) return null;
+  const { node, message } = delivery;
+  return {
+    sentence: `n${node} delivered ${briefJson(message)} ${
+      at(delivery.at)
+    }, which no node multicast`,
+    advice: 'The "message" of a delivery must be that of the request, unchanged',
+    requests: [],
+    nodes: [node],
+    at: delivery.at,
+    deliveries: [index],
+  };
+}
+
+/**
+ * A node that doesn't answer gets no more requests, so without this check it would pass trivially.
+ */
+function findUnanswered(record: RunRecord): Violation | null {
+  const crashed = crashedNodes(record);
+  const request = record.requests.find(({ node, answer }) => answer === null && !crashed.has(node));
+  if (request === undefined) return null;
+  const { node, body, requestedAt } = request;
+  return {
+    sentence: `n${node} was asked to multicast ${body.message} ${
+      at(requestedAt)
+    }, and never answered`,
+    advice: "Each multicast needs a multicast_ok: the node gets its next request only after that",
+    requests: [request],
+    mayResolve: true,
+  };
+}
+
+function toViolation(record: RunRecord, witness: Witness): Violation {
+  const { property, processes, positions } = witness;
+  const messages = witness.messages.map((name) => `n${name}`);
+  const all = requestsByMessage(record);
+  const requests = [...new Set(messages)].flatMap((message) => all.get(message) ?? []);
+  const isInvolved = ({ node, message }: Delivery) =>
+    processes.some((process, i) => process === node && messages[i] === message);
+  const deliveries = record.deliveries.flatMap((each, index) => isInvolved(each) ? [index] : []);
+  const missing = positions.indexOf(-1);
+  const origin = all.get(messages[missing]);
+  const isDuplicate = property === "integrity" && positions.length === 2;
+  const mayResolve = property === "validity" || property === "agreement";
+  return {
+    sentence: witness.sentence.replaceAll("process n", "n"),
+    advice: origin !== undefined
+      ? explainUndelivered(record, origin, processes[missing]!)
+      : isDuplicate
+      ? explainDuplicate(record)
+      : ADVICE[property as Property] ?? null,
+    requests,
+    deliveries,
+    mayResolve,
+    nodes: processes,
+    at: record.deliveries[deliveries.at(-1) ?? -1]?.at ?? requests[0]?.requestedAt ??
+      record.endedAt,
+  };
+}
+
+function explainUndelivered(record: RunRecord, origin: Request, node: number): string {
+  if (record.deliveries.length === 0) {
+    return 'A node must report each delivery, including its own messages: {"src": "n0", "dest": ' +
+      '"app", "body": {"type": "deliver", "message": "n0:1"}}';
+  }
+  if (origin.node !== node) return explainMissing(record, origin.node, node, origin.requestedAt);
+  const { traffic: { lost, cut }, plan: { crashes } } = record;
+  return lost + cut + crashes.length === 0
+    ? "Does a node deliver its own messages too, and the last ones, which no others follow?"
+    : "Does it still wait for a message that was lost, or for a node that has crashed?";
+}

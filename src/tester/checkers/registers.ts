@@ -1,0 +1,60 @@
+/** Checks `lin-kv` with the linearizability checker of `mpcomm judge`. */
+
+import { checkLinearizability } from "../../judge/checkers/linearizability.ts";
+import type { Operation } from "../../judge/history/operation.ts";
+import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import { explainRestart } from "./advice.ts";
+import { finding, inconclusive } from "./finding.ts";
+
+const LINEARIZABILITY = {
+  property: "linearizability",
+  description:
+    "Each request appears to take effect at one instant before its answer, as on a single copy",
+};
+
+const KEY_DOES_NOT_EXIST = 20;
+
+export function checkRegisters(record: RunRecord): Finding[] {
+  const requests = new Map(record.requests.map((request) => [toOperation(request), request]));
+  const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(requests.keys());
+  if (outcome === "inconclusive") {
+    const reason = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
+    return [inconclusive(LINEARIZABILITY, reason)];
+  }
+  if (violation === undefined) return [finding(LINEARIZABILITY, null)];
+  const involved = violation.operations.map((operation) => requests.get(operation)!);
+  const since = Math.min(...involved.map(({ requestedAt }) => requestedAt));
+  const refused = involved.find(({ outcome }) => outcome === "failed");
+  const nodes = involved.map(({ node }) => node);
+  return [finding(LINEARIZABILITY, {
+    sentence: `${violation.sentence} (in seconds)`,
+    advice: refused !== undefined
+      ? `n${refused.node} answered with error ${refused.answer!.code}, which means that the ` +
+        "request had no effect: where that isn't certain, use 13"
+      : explainRestart(record, nodes, since) ??
+        "Can a node answer from a stale copy, or before enough other nodes have a write?",
+    requests: involved,
+  })];
+}
+
+/**
+ * Times are rounded outwards to tenths of a millisecond, which is easier to read and never
+ * stricter.
+ */
+function toOperation(request: Request): Operation {
+  const { client, node, body, answer, outcome, requestedAt, answeredAt } = request;
+  const common = {
+    client: `${client}@n${node}`,
+    key: `key:${body.key}`,
+    start: Math.floor(10 * requestedAt) / 10_000,
+    end: outcome === "ok" ? Math.ceil(10 * answeredAt) / 10_000 : Infinity,
+    failed: outcome === "failed",
+  };
+  const hasSucceeded = outcome === "ok" && answer!.type !== "error";
+  if (body.type === "write") return { ...common, op: "put", value: body.value };
+  if (body.type === "read" || answer?.code === KEY_DOES_NOT_EXIST) {
+    return { ...common, op: "get", value: hasSucceeded ? answer!.value : null };
+  }
+  const result = outcome === "ok" ? { result: hasSucceeded } : {};
+  return { ...common, op: "cas", old: body.from, value: body.to, ...result };
+}

@@ -1,0 +1,172 @@
+/**
+ * Checks `broadcast` and `g-set`: grow-only sets that eventually converge.
+ *
+ * The time taken is linear in the total size of all reads.
+ */
+
+import { plural } from "../../base/plural.ts";
+import { briefJson } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Finding, Request, RunRecord } from "../history/run_history.ts";
+import { explainDuplicate, explainMissing } from "./advice.ts";
+import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
+import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
+
+/** The request types and field names of a set workload. */
+export interface SetSchema {
+  /** The type of the request that adds, and its field. */
+  readonly add: string;
+  readonly element: string;
+  /** The field of the answer to a read. */
+  readonly elements: string;
+}
+
+export const SET_SCHEMAS = {
+  "broadcast": { add: "broadcast", element: "message", elements: "messages" },
+  "g-set": { add: "add", element: "element", elements: "value" },
+} as const satisfies Record<string, SetSchema>;
+
+const INTEGRITY = {
+  property: "integrity",
+  description: "Nodes have only elements that clients added",
+};
+const VALIDITY = {
+  property: "validity",
+  description: "Eventually, all nodes have every acknowledged element",
+};
+const AGREEMENT = {
+  property: "agreement",
+  description: "Eventually, all nodes have every element that any node returned",
+};
+/** Not promised, because Maelstrom allows duplicates and programs written for it return them. */
+const UNIQUENESS = {
+  property: "uniqueness",
+  description: "No read contains duplicates",
+  isPromised: false,
+};
+
+/** A set, as clients observed it. */
+class ObservedSet {
+  readonly adds: ReadonlyMap<unknown, Request>;
+  readonly reads: readonly Request[];
+  readonly schema: SetSchema;
+
+  constructor({ requests }: RunRecord, schema: SetSchema) {
+    this.adds = new Map(ofType(requests, schema.add).map((add) => [add.body[schema.element], add]));
+    this.reads = succeeded(requests, "read");
+    this.schema = schema;
+  }
+
+  elementsOf({ answer }: Request): readonly unknown[] {
+    return answer![this.schema.elements] as readonly unknown[] | null ?? [];
+  }
+}
+
+export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolean): Finding[] {
+  const set = new ObservedSet(record, schema);
+  const isRequired = requiredWrites(record, isUniform);
+  const { latest, unanswered } = finalAnswers(record, "read");
+  const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
+  const shown = new Map<unknown, Request>();
+  for (const read of set.reads.filter(isRequired)) {
+    for (const element of set.elementsOf(read)) {
+      if (set.adds.has(element) && !shown.has(element)) shown.set(element, read);
+    }
+  }
+  const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
+    first(findMissing(record, set, latest, required, verb));
+  return [
+    finding(INTEGRITY, first(findUnadded(set))),
+    finding(VALIDITY, unanswered ?? firstMissing(acknowledged, "acknowledged")),
+    finding(AGREEMENT, firstMissing(shown, "showed")),
+    finding(UNIQUENESS, first(findDuplicates(record, set))),
+  ];
+}
+
+function* findUnadded(set: ObservedSet): Generator<Violation> {
+  for (const read of set.reads) {
+    for (const element of set.elementsOf(read)) {
+      const add = set.adds.get(element);
+      if (add !== undefined && add.outcome !== "failed" && add.requestedAt <= read.answeredAt) {
+        continue;
+      }
+      const showed = `n${read.node} showed ${briefJson(element)} ${at(read.answeredAt)}`;
+      yield add?.outcome === "failed"
+        ? {
+          sentence: `${showed}, although n${add.node} had refused it with error ${
+            add.answer!.code
+          }`,
+          advice:
+            "This code means that the request had no effect; where that isn't certain, use 13",
+          requests: [add, read],
+        }
+        : {
+          sentence: `${showed}, which no client had added`,
+          advice: typeof element === "string" && set.adds.has(Number(element))
+            ? "Clients sent a number: was it converted to a string, for example as an object key?"
+            : null,
+          requests: [read],
+        };
+    }
+  }
+}
+
+function* findMissing(
+  record: RunRecord,
+  set: ObservedSet,
+  finalReads: readonly Request[],
+  required: ReadonlyMap<unknown, Request>,
+  verb: string,
+): Generator<Violation> {
+  for (const read of finalReads) {
+    const has = new Set(set.elementsOf(read));
+    const missing = [...required].filter(([element]) => !has.has(element));
+    if (missing.length === 0) continue;
+    const [element, { node, answeredAt }] = missing[0]!;
+    const others = missing.length === 1 ? "" : ` and ${plural(missing.length - 1, "other")}`;
+    const origin = set.adds.get(element)!;
+    yield {
+      sentence:
+        `n${node} ${verb} ${briefJson(element)} ${at(answeredAt)}, but n${read.node} is missing ` +
+        `it${others} ${formatRunEnd(record)}`,
+      advice: explainMissing(record, origin.node, read.node, origin.requestedAt),
+      requests: [missing[0]![1], read],
+      at: answeredAt,
+      mayResolve: true,
+    };
+  }
+}
+
+function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violation> {
+  for (const read of set.reads) {
+    const seen = new Set<unknown>();
+    for (const element of set.elementsOf(read)) {
+      if (seen.size === seen.add(element).size) {
+        const sentence = `n${read.node} showed ${briefJson(element)} twice ${at(read.answeredAt)}`;
+        yield { sentence, advice: explainDuplicate(record), requests: [read] };
+      }
+    }
+  }
+}
+
+/**
+ * Returns, for each acknowledged element, how long after its acknowledgement the last read that
+ * missed it started. Maelstrom calls this the stable latency. Final reads don't count, because they
+ * come in rounds.
+ */
+export function staleTimes(record: RunRecord, schema: SetSchema): Millis[] {
+  const set = new ObservedSet(record, schema);
+  const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
+  const stale = new Map<unknown, Millis>();
+  // Go backwards from the last read, so that each element is examined only until a read misses it.
+  let remaining = adds;
+  for (const read of set.reads.filter(({ isFinal }) => !isFinal).reverse()) {
+    const has = new Set(set.elementsOf(read));
+    remaining = remaining.filter(([element, { answeredAt }]) => {
+      if (answeredAt >= read.requestedAt) return false;
+      if (!has.has(element)) stale.set(element, read.requestedAt - answeredAt);
+      return has.has(element);
+    });
+  }
+  return adds.map(([element]) => stale.get(element) ?? 0);
+}

@@ -1,0 +1,60 @@
+/** Runs and checks a test, and runs many tests in parallel. */
+
+import type { Topology } from "../../net/emulation/topology.ts";
+import { type CheckResult, checkRun } from "../checkers/check_run.ts";
+import { executeRun, type RunHooks, type RunResult } from "../host/test_run_host.ts";
+import { DEFAULTS } from "./test_options.ts";
+import { runSettings, type SeededTest, testClaims } from "./test_settings.ts";
+
+/** A run with its verdict. */
+export interface CheckedRun extends RunResult, CheckResult {
+  readonly test: SeededTest;
+}
+
+/** Runs and checks a test. Returns null if it is stopped. */
+export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<CheckedRun | null>;
+
+/** Creates the runner for all runs of one test. */
+export function createRunner(topology: Topology | null, hooks: Omit<RunHooks, "stop">): Runner {
+  return async (test, stop) => {
+    const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
+    // Shrinking may have removed the topology.
+    const settings = runSettings(test, test.topology === undefined ? null : topology);
+    const run = await executeRun(settings, { command, memoryBytes }, { ...hooks, stop });
+    return run && { ...run, ...checkRun(run.record, testClaims(test)), test };
+  };
+}
+
+/**
+ * Processes up to `jobs` items concurrently until one yields a result, then stops the others.
+ *
+ * @returns The first result; null if there was none, or if `stop` was aborted first.
+ */
+export async function findInParallel<Item, Found>(
+  items: Iterable<Item>,
+  jobs: number,
+  stop: AbortSignal,
+  work: (item: Item, stop: AbortSignal) => Promise<Found | null>,
+): Promise<Found | null> {
+  const done = new AbortController();
+  const signal = AbortSignal.any([stop, done.signal]);
+  const rest = items[Symbol.iterator]();
+  let found: Found | null = null;
+  const workers = Array.from({ length: jobs }, async () => {
+    try {
+      for (let next; !signal.aborted && !(next = rest.next()).done;) {
+        const result = await work(next.value, signal);
+        if (result === null) continue;
+        found ??= result;
+        done.abort();
+      }
+    } catch (error) {
+      done.abort();
+      throw error;
+    }
+  });
+  // Wait for all workers, even after an error.
+  await Promise.allSettled(workers);
+  await Promise.all(workers);
+  return found;
+}

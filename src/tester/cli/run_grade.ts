@@ -1,0 +1,240 @@
+/**
+ * Runs `mpcomm test --grade`: tests all programs of a class, and prints a table of the verdicts.
+ *
+ * Each test runs in a separate `mpcomm test` process, so a program that floods its network doesn't
+ * delay the others.
+ */
+
+import { rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { plural } from "../../base/plural.ts";
+import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
+import { printable } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { LAB_VARIABLE } from "../../cli/terminal/standard_input.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { fileReason } from "../../os/files.ts";
+import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
+import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
+import { formatTable } from "../../base/table.ts";
+import type { Verdict } from "../checkers/check_run.ts";
+import { type Assignment, loadClass } from "./class_file.ts";
+import { findInParallel } from "./checked_run.ts";
+import { EXIT_CODES, newSeed } from "./run_seeds.ts";
+import { testArgs, type TestOptions } from "./test_options.ts";
+import { styleVerdict } from "./test_output.ts";
+import { loadTestTopology } from "./test_settings.ts";
+import { spawnSelf } from "../../os/self_command.ts";
+import { isTransient } from "../../os/transient_error.ts";
+import { checkTopologyRereadable } from "../../cli/topology_file.ts";
+
+/** The default time limit for one program with one workload. */
+const MAX_TIME_MS = 600_000;
+
+/** The result of an assignment: the relevant fields of its `verdict` event. */
+interface Grade {
+  readonly verdict: Verdict;
+  readonly property: string | null;
+  readonly sentence: string | null;
+  readonly advice: string | null;
+  /** Lines that may explain the failure. */
+  readonly stderr: readonly string[];
+  readonly runs: number;
+  readonly seed: number | null;
+  readonly command: string | null;
+  readonly report: string | null;
+}
+
+/** Grades a class and returns the exit code. */
+export async function runGrade(
+  file: string,
+  options: TestOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { jobs = navigator.hardwareConcurrency, seed = newSeed(), maxTimeMs = MAX_TIME_MS } =
+    options;
+  const warn = (text: string) => terminal.warn(text);
+  const common = { ...options, seed, maxTimeMs };
+  const assignments = await loadClass(file, options.workload, common, warn)
+    .catch((error) => Promise.reject(inputError(error)));
+  for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
+    if (topology !== undefined) await checkTopologyRereadable(topology);
+    await loadTestTopology({ topology }, warn);
+  }
+  if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
+  const pages = assignPages(assignments, options.report);
+  for (const page of pages.values()) await checkOutputFile(page);
+  using signals = catchSignals({ terminal });
+  terminal.print(
+    `Grading ${plural(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
+  );
+  const grades = new Map<Assignment, Grade>();
+  const showProgress = () =>
+    terminal.progress(`${grades.size} of ${assignments.length} are graded`);
+  showProgress();
+  await findInParallel(assignments, jobs, signals.stop, async (assignment, stop) => {
+    const grade = await gradeOne(assignment, pages.get(assignment) ?? null, stop);
+    if (stop.aborted) return null;
+    const { name, column, folder, test: { workload } } = assignment;
+    grades.set(assignment, grade);
+    terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
+    showProgress();
+    return null;
+  });
+  terminal.result(formatGrades(assignments, grades, terminal));
+  await removeStalePages(pages, grades);
+  const unwritten = [...pages].filter(([assignment]) => isReportMissing(grades.get(assignment)));
+  for (const [, page] of unwritten) terminal.error(`--report: Cannot write ${page}`);
+  if (unwritten.length > 0) return signals.exitCode(EXIT_FAILURE);
+  if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
+  const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
+  const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
+  return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/**
+ * A program that no longer runs gets no new page, and its old page would contradict the table. But
+ * if no test could even start, all pages are kept.
+ */
+async function removeStalePages(
+  pages: ReadonlyMap<Assignment, string>,
+  grades: ReadonlyMap<Assignment, Grade>,
+): Promise<void> {
+  if (!grades.values().some(({ runs, verdict }) => runs > 0 || verdict !== "inconclusive")) return;
+  for (const [assignment, page] of pages) {
+    if (grades.get(assignment)?.report !== page) await rm(page, { force: true });
+  }
+}
+
+/** A test that has finished a run should always have a report. */
+function isReportMissing(grade: Grade | undefined): boolean {
+  return grade !== undefined && grade.runs > 0 && grade.report === null;
+}
+
+/** Assigns each test a report file. The names are unique even on case-insensitive file systems. */
+function assignPages(assignments: readonly Assignment[], folder?: string): Map<Assignment, string> {
+  const counts = new Map<string, number>();
+  return new Map(
+    folder === undefined ? [] : assignments.map((assignment) => {
+      const name = [...assignment.name.replace(/[^\p{L}\p{N}]+/gu, "_")].slice(0, 50).join("");
+      const stem = `${name}-${assignment.test.workload}`;
+      const count = (counts.get(stem.toLowerCase()) ?? 0) + 1;
+      counts.set(stem.toLowerCase(), count);
+      return [assignment, join(folder, `${stem}${count === 1 ? "" : `-${count}`}.html`)];
+    }),
+  );
+}
+
+async function gradeOne(
+  { test, folder }: Assignment,
+  page: string | null,
+  stop: AbortSignal,
+): Promise<Grade> {
+  const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
+    {
+      verdict,
+      property: null,
+      sentence,
+      advice: null,
+      stderr: [],
+      runs: 0,
+      seed: null,
+      command: null,
+      report: null,
+    }
+  );
+  if (test.command[0] === "") return gradeWithoutRun("wrong", "there is no command");
+  try {
+    await Deno.stat(`${folder}/.`);
+  } catch (error) {
+    return gradeWithoutRun(
+      isTransient(error) ? "inconclusive" : "wrong",
+      `${folder}: ${fileReason(error)}`,
+    );
+  }
+  // The test runs in another folder, so a topology file needs an absolute path.
+  const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
+  const args = testArgs(
+    { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
+    "--jobs",
+    "1",
+    "--no-shrink",
+    "--json",
+    "--quiet",
+    "--no-color",
+    ...page === null ? [] : ["--report", resolve(page)],
+  );
+  const child = spawnSelf(args, {
+    cwd: folder,
+    signal: stop,
+    // Like the processes of a lab, the child exits when this process does, for whatever reason.
+    ownEnv: { [LAB_VARIABLE]: "1" },
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  });
+  const { code, stdout, stderr } = await child.output();
+  await child.stdin.close().catch(() => {});
+  const decoder = new TextDecoder();
+  const lines = decoder.decode(stdout).split("\n");
+  const line = lines.find((each) => each.startsWith('{"event":"verdict"') && each.endsWith("}"));
+  if (line === undefined || stop.aborted) {
+    const reason = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
+    // The options were already checked, so only the program itself can be missing.
+    const isMissing = /^(?:Command not found|Can't run)/.test(reason);
+    return gradeWithoutRun(
+      isMissing ? "wrong" : "inconclusive",
+      reason || `its test exited with code ${code}`,
+    );
+  }
+  const { verdict, property, sentence, advice, witness, runs, seed, command: again } = JSON.parse(
+    line,
+  );
+  const report = lines.some((each) => each.startsWith('{"event":"report"')) ? page : null;
+  return {
+    verdict,
+    property,
+    sentence,
+    advice,
+    stderr: witness?.stderr ?? [],
+    runs,
+    seed,
+    command: again,
+    report,
+  };
+}
+
+/** Formats the table, followed by the reason for each verdict other than "right". */
+function formatGrades(
+  assignments: readonly Assignment[],
+  grades: ReadonlyMap<Assignment, Grade>,
+  terminal: Terminal,
+): string {
+  const columns = [...new Set(assignments.map(({ column }) => column))];
+  const rows = [...Map.groupBy(assignments, ({ name }) => name)].map(([name, ofStudent]) => {
+    const verdicts = new Map(ofStudent.map((each) => [each.column, grades.get(each)?.verdict]));
+    const right = [...verdicts.values()].filter((verdict) => verdict === "right").length;
+    const cells = columns.map((column) => {
+      const verdict = verdicts.get(column);
+      if (verdict !== undefined) return styleVerdict(verdict, terminal);
+      return verdicts.has(column) ? "not graded" : "-";
+    });
+    return [printable(name), ...cells, `${right} of ${ofStudent.length}`];
+  });
+  const table = formatTable(["name", ...columns.map(printable), "right"], rows, {
+    styleHeader: terminal.bold,
+    maxWidth: terminal.tableWidth,
+  });
+  const reasons = assignments.flatMap((assignment) => {
+    const { verdict = "right", property, sentence, stderr = [] } = grades.get(assignment) ?? {};
+    if (verdict === "right") return [];
+    const prefix = verdict === "wrong" && property && property !== "protocol"
+      ? `${property} was violated: `
+      : "";
+    const last = property === "protocol" && stderr.length > 0
+      ? ` Its stderr ends: ${stderr.at(-1)}`
+      : "";
+    return printable(`${assignment.name}, ${assignment.column}: ${prefix}${sentence}.${last}`);
+  });
+  return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
+}

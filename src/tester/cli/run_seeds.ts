@@ -1,0 +1,261 @@
+/** Runs `mpcomm test` for one program: tries seeds until one fails, then shrinks that run. */
+
+import { sum } from "../../base/sum.ts";
+import { plural } from "../../base/plural.ts";
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
+import { nameList, printable } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { findCommand } from "../../os/find_command.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import { pause } from "../../os/pause.ts";
+import { commandLine } from "../../os/shell_quote.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import { capitalize } from "../../report/model/formats.ts";
+import type { Verdict } from "../checkers/check_run.ts";
+import type { Phase, RunRecord } from "../host/test_run_host.ts";
+import { type CheckedRun, createRunner, findInParallel, type Runner } from "./checked_run.ts";
+import { shrink, type ShrinkResult } from "./shrink.ts";
+import type { TestOptions, TestSpec } from "./test_options.ts";
+import {
+  describeSize,
+  explainFailure,
+  printTables,
+  reasonFields,
+  styleVerdict,
+  testCommandLine,
+  testRunEvent,
+  tracer,
+} from "./test_output.ts";
+import { checkTest, loadTestTopology, testClaims, withSeed } from "./test_settings.ts";
+
+/** The exit code of each verdict. */
+export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
+  right: EXIT_SUCCESS,
+  wrong: EXIT_VIOLATED,
+  inconclusive: EXIT_FAILURE,
+};
+
+/** The results of the seeds so far. */
+interface Tally {
+  readonly counts: Record<Verdict, number>;
+  /**
+   * The run to show: the first wrong one, or else the first right one, or else the first
+   * inconclusive one.
+   */
+  shown: CheckedRun | null;
+}
+
+/** Returns a random seed that is short enough to type. */
+export function newSeed(): number {
+  return crypto.getRandomValues(new Uint32Array(1))[0]! % 1_000_000;
+}
+
+/** Tests a program and returns the exit code. */
+export async function runTest(options: TestOptions, terminal: Terminal): Promise<number> {
+  const { runs = 1, jobs = navigator.hardwareConcurrency, seed = newSeed(), report } = options;
+  const [program, ...args] = options.command;
+  const command = [program!, ...args] as const;
+  const test = { ...options, workload: options.workload!, command, seed };
+  checkTest(test);
+  await checkCommandExists(test.command[0]);
+  if (report !== undefined) await checkOutputFile(report);
+  let isSingleRun = runs === 1;
+  const run = createRunner(await loadTestTopology(test, (text) => terminal.warn(text)), {
+    isTranscribed: report !== undefined,
+    listen: options.trace ? (timeOf) => tracer(terminal, timeOf) : undefined,
+    onProgress: (phase, record) => isSingleRun && terminal.progress(describePhase(phase, record)),
+  });
+  using signals = catchSignals({ terminal });
+  void stopAtEndOfInput().then(() => signals.interrupt()); // Only happens under --grade.
+  using limit = timeLimit(test.maxTimeMs);
+  const stop = AbortSignal.any([signals.stop, limit.signal]);
+  const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
+  terminal.print(
+    `Testing ${printable(commandLine(test.command))} with ${describeClaim(test)}: ` +
+      `${describeSize(test)}, ${seeds}.`,
+  );
+
+  const { counts, shown } = await trySeeds(test, run, jobs, stop, terminal);
+  const done = counts.right + counts.wrong + counts.inconclusive;
+  const isCutShort = counts.wrong === 0 && done < runs;
+  const verdict = isCutShort ? "inconclusive" : shown!.verdict;
+  const [first, ...more] = isCutShort
+    ? [describeInterruption(test, done, signals.caught === null)]
+    : describeVerdict(shown!, counts);
+  if (shown !== null) printTables(shown, terminal);
+  terminal.result(
+    [`${styleVerdict(verdict, terminal, capitalize(verdict))}: ${first}`, ...more].join("\n"),
+  );
+  if (!isCutShort && verdict !== "right") terminal.result(repeatLines(shown!.test));
+
+  let shrunk: ShrinkResult | null = null;
+  if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
+    isSingleRun = false;
+    shrunk = await shrinkAndPrint(shown!, run, jobs, stop, terminal);
+  }
+  terminal.event({
+    event: "verdict",
+    workload: test.workload,
+    verdict,
+    runs: done,
+    inconclusiveRuns: counts.inconclusive,
+    ...reasonFields(isCutShort ? null : shown),
+    ...isCutShort && { sentence: first!.slice(0, -1) },
+    seed: shown?.test.seed ?? seed,
+    command: testCommandLine(shown?.test ?? test),
+    smallest: shrunk && {
+      ...reasonFields(shrunk.smallest),
+      command: testCommandLine(shrunk.smallest.test),
+      repeats: shrunk.repeats,
+      failures: shrunk.failures,
+    },
+  });
+  const reported = shrunk?.smallest ?? shown;
+  if (report !== undefined && reported !== null) {
+    const { testReport } = await import("./test_report.ts");
+    const summary = `${capitalize(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
+    await writeReport(report, await testReport(reported, [summary], report), terminal);
+  }
+  return signals.exitCode(EXIT_CODES[verdict]);
+}
+
+/** @throws {UsageError} if there is no such program. */
+async function checkCommandExists(command: string): Promise<void> {
+  try {
+    await findCommand(command);
+  } catch (error) {
+    const isFile = await Deno.stat(command).then(({ isFile }) => isFile, () => false);
+    const advice = isFile
+      ? `: put its interpreter before it, such as python3, or make it executable and give its path`
+      : /\s/.test(command)
+      ? ": write the program and its arguments without quotes around them"
+      : "";
+    throw inputError(error, undefined, `${(error as Error).message}${advice}`);
+  }
+}
+
+function timeLimit(ms: number | undefined): Disposable & { readonly signal: AbortSignal } {
+  const limit = new AbortController();
+  if (ms !== undefined) void pause(ms, limit.signal).then(() => limit.abort());
+  return { signal: limit.signal, [Symbol.dispose]: () => limit.abort() };
+}
+
+async function trySeeds(
+  test: TestSpec & { readonly seed: number },
+  run: Runner,
+  jobs: number,
+  stop: AbortSignal,
+  terminal: Terminal,
+): Promise<Tally> {
+  const { runs = 1 } = test;
+  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, shown: null };
+  const ranks: readonly (Verdict | undefined)[] = [undefined, "inconclusive", "right", "wrong"];
+  const showProgress = () => {
+    const { right, inconclusive } = tally.counts;
+    if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, none wrong so far`);
+  };
+  showProgress();
+  await findInParallel(Array(runs).keys(), jobs, stop, async (number, stop) => {
+    const checked = await run(withSeed(test, (test.seed + number) % 2 ** 32), stop);
+    if (checked === null) return null;
+    if (terminal.json) terminal.event(testRunEvent(checked));
+    tally.counts[checked.verdict]++;
+    if (ranks.indexOf(checked.verdict) > ranks.indexOf(tally.shown?.verdict)) tally.shown = checked;
+    showProgress();
+    return checked.verdict === "wrong" ? checked : null;
+  });
+  terminal.progress("");
+  if (runs > 1 && tally.shown !== null) {
+    const done = sum(Object.values(tally.counts));
+    terminal.print(
+      `After ${plural(done, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
+    );
+  }
+  return tally;
+}
+
+/** Formats the workload with its claims: "multicast (total)". */
+function describeClaim(test: TestSpec): string {
+  const { workload, order, isolation, uniform } = testClaims(test);
+  const claim = workload === "multicast"
+    ? order.join(", ")
+    : workload.startsWith("txn") && isolation;
+  const claims = [claim, uniform && "uniform"].filter(Boolean);
+  return claims.length === 0 ? workload : `${workload} (${claims.join(", ")})`;
+}
+
+function describePhase(phase: Phase, { requests, endedAt, healedAt }: RunRecord): string {
+  const seconds = (ms: number) => `${Math.floor(ms / 1000)} s`;
+  if (phase === "load") return `${seconds(endedAt)}: ${plural(requests.length, "request")}`;
+  if (phase === "drain") return "Waiting for the last answers";
+  if (phase === "settle") return `Waiting for the nodes to agree: ${seconds(endedAt - healedAt)}`;
+  return endedAt < 2000
+    ? "Starting the nodes"
+    : `Waiting for init_ok or topology_ok for ${seconds(endedAt)}: does the program flush stdout?`;
+}
+
+function describeInterruption(
+  { runs = 1, maxTimeMs }: TestSpec,
+  done: number,
+  isTimedOut: boolean,
+): string {
+  const reason = isTimedOut
+    ? `its time limit of ${formatDuration(maxTimeMs!)} was reached`
+    : "it was interrupted";
+  return `${reason} after ${done} of ${plural(runs, "run")}.`;
+}
+
+/** Returns the lines that follow the verdict word. */
+function describeVerdict(shown: CheckedRun, { right, inconclusive }: Tally["counts"]): string[] {
+  if (shown.verdict !== "right") return explainFailure(shown);
+  const held = shown.findings.filter(({ isPromised }) => isPromised).map(({ property }) => property)
+    .filter((property) => property !== "protocol" && property !== "availability");
+  const runs = right + inconclusive === 1 ? "this run" : plural(right, "run");
+  const others = inconclusive === 0
+    ? ""
+    : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
+  return [`${nameList(held)} held in ${runs}${others}.`];
+}
+
+function repeatLines(test: TestSpec): string {
+  return `To repeat it, as closely as real processes allow:\n  ${printable(testCommandLine(test))}`;
+}
+
+async function shrinkAndPrint(
+  failed: CheckedRun,
+  run: Runner,
+  jobs: number,
+  stop: AbortSignal,
+  terminal: Terminal,
+): Promise<ShrinkResult | null> {
+  // A failure before the first request can't be shrunk.
+  if (failed.record.requests.length === 0) return null;
+  terminal.print("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
+  const shrunk = await shrink(failed, {
+    run,
+    jobs,
+    stop,
+    onProgress: (test, runs) =>
+      terminal.progress(`${plural(runs, "run")}; the smallest so far: ${describeSize(test)}`),
+  });
+  terminal.progress("");
+  if (shrunk === null) {
+    terminal.print(stop.aborted ? "None was found so far." : "None was found.");
+    return null;
+  }
+  const { smallest, runs, repeats, failures } = shrunk;
+  const requestCount = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
+  const [first, ...more] = explainFailure(smallest);
+  terminal.result([
+    `The smallest of ${plural(runs, "run")} has ${plural(smallest.record.nodes, "node")} and ` +
+    `${plural(requestCount, "request")}: ${first}`,
+    ...more,
+    repeats === 0
+      ? "It may not fail each time:"
+      : `It failed again in ${failures} of ${repeats} repeats:`,
+    `  ${printable(testCommandLine(smallest.test))}`,
+  ].join("\n"));
+  return shrunk;
+}

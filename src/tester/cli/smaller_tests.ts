@@ -1,0 +1,165 @@
+/** Generates the candidates for shrinking: tests with fewer faults, nodes or requests. */
+
+import { UsageError } from "../../cli/exit_codes.ts";
+import { type FaultPlan, NO_PLAN, restartAfter } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import { firstFaultOption } from "../../multicast/cli/fault_options.ts";
+import { checkTest, type SeededTest, testSize } from "./test_settings.ts";
+
+/** Where and when a run failed. */
+export interface FailureLocation {
+  readonly nodes: readonly number[];
+  readonly at: Millis;
+}
+
+/** In a shorter run, a brief load spike on the machine would decide which requests are sent. */
+const TIME_MIN_MS = 50;
+
+/** With this many nodes or fewer, try removing each one in turn. */
+const FEW_NODES = 5;
+
+/**
+ * Returns smaller tests, keyed by the name of their change, with the most aggressive changes first.
+ */
+export function smallerTests(run: SeededTest, failure: FailureLocation): Map<string, SeededTest> {
+  const { nodes, rate, timeMs } = testSize(run);
+  const test = { ...run, timeMs };
+  const tests = new Map<string, SeededTest>();
+  const offer = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
+    if (isSmaller && isPossible({ ...test, ...change })) tests.set(name, { ...test, ...change });
+  };
+  const untilMs = Math.max(TIME_MIN_MS, Math.ceil(1.1 * failure.at / 10) * 10 + 10);
+  offer("end sooner", failure.at >= 0 && untilMs < 0.8 * timeMs, truncate(test, untilMs));
+  offer("no faults", firstFaultOption(test) !== null, NO_PLAN);
+  offer("steady links", Object.keys(test.link ?? {}).some((knob) => knob !== "delayMs"), {
+    link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
+  });
+  const leadMs = firstFaultAt(test) - Math.ceil((timeMs - firstFaultAt(test)) / 2);
+  offer("faults sooner", leadMs > 0.1 * timeMs, mapTimes(test, (ms) => ms - leadMs));
+  // Keep the nodes that show the violation longest, and remove those that crash first.
+  const crashes = (node: number) => Number(test.crashes.some(({ process }) => process === node));
+  const all = [...Array(nodes).keys()].sort((a, other) => crashes(a) - crashes(other));
+  const ranked = [...new Set([...failure.nodes, ...all])];
+  for (const count of new Set([1, 2, 3, Math.ceil(nodes / 2), nodes - 1])) {
+    offer(`${count} nodes`, count > 0 && count < nodes, restrictTo(test, ranked.slice(0, count)));
+  }
+  for (const factor of [8, 2]) {
+    const hasRequests = rate * timeMs / 1000 >= 1;
+    offer(
+      `time / ${factor}`,
+      hasRequests && timeMs >= TIME_MIN_MS * factor,
+      mapTimes(test, (ms) => Math.round(ms / factor)),
+    );
+    offer(`rate / ${factor}`, hasRequests && rate >= factor, { rate: Math.round(rate / factor) });
+  }
+  for (const knob of Object.keys(test.link ?? {})) {
+    const others = Object.entries(test.link!).filter(([other]) => other !== knob);
+    offer(`no ${knob}`, true, { link: others.length > 0 ? Object.fromEntries(others) : undefined });
+  }
+  // Tried late, because fixed delays make a run more reproducible.
+  offer("no regions", test.topology !== undefined, { topology: undefined });
+  for (const [name, plan] of withoutOneFault(test)) offer(name, true, plan);
+  for (const node of nodes <= FEW_NODES ? all : []) {
+    offer(`no node ${node}`, nodes > 1, restrictTo(test, all.filter((other) => other !== node)));
+  }
+  offer("default clients", test.clients !== undefined && test.clients > 2 * nodes, {
+    clients: undefined,
+  });
+  return tests;
+}
+
+function isPossible(test: SeededTest): boolean {
+  try {
+    checkTest(test);
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+  return true;
+}
+
+/** Truncates the run at a time. Later restarts are moved to that time. */
+function truncate(
+  { crashes, restarts, stops, cuts }: FaultPlan,
+  timeMs: Millis,
+): Partial<SeededTest> {
+  const clip = <Interval extends { fromMs: Millis; untilMs: Millis }>(
+    intervals: readonly Interval[],
+  ) =>
+    intervals.filter(({ fromMs }) => fromMs < timeMs)
+      .map((interval) => ({ ...interval, untilMs: Math.min(interval.untilMs, timeMs) }));
+  const early = crashes.filter(({ atMs }) => atMs < timeMs);
+  const following = early.flatMap((crash) => restartAfter(restarts, crash) ?? []);
+  return {
+    timeMs,
+    crashes: early,
+    stops: clip(stops),
+    cuts: clip(cuts),
+    restarts: following.map(({ process, atMs }) => ({ process, atMs: Math.min(atMs, timeMs) })),
+  };
+}
+
+/** Returns the start of the first fault, or NaN. */
+function firstFaultAt({ crashes, stops, cuts }: FaultPlan): Millis {
+  const times = [
+    ...crashes.map(({ atMs }) => atMs),
+    ...[...stops, ...cuts].map(({ fromMs }) => fromMs),
+  ];
+  return times.length === 0 ? NaN : Math.min(...times);
+}
+
+/** Maps the run's end and the times of its faults. */
+function mapTimes(
+  test: SeededTest & { timeMs: Millis },
+  scale: (ms: Millis) => Millis,
+): Partial<SeededTest> {
+  const moments = (all: FaultPlan["crashes"]) =>
+    all.map((fault) => ({ ...fault, atMs: scale(fault.atMs) }));
+  const intervals = <Interval extends { fromMs: Millis; untilMs: Millis }>(
+    all: readonly Interval[],
+  ) =>
+    all.map((fault) => ({ ...fault, fromMs: scale(fault.fromMs), untilMs: scale(fault.untilMs) }))
+      .filter(({ fromMs, untilMs }) => fromMs < untilMs);
+  return {
+    timeMs: scale(test.timeMs),
+    stops: intervals(test.stops),
+    cuts: intervals(test.cuts),
+    crashes: moments(test.crashes),
+    restarts: moments(test.restarts),
+  };
+}
+
+/** Restricts the run to these nodes, renumbered from 0. */
+function restrictTo(test: SeededTest, nodes: readonly number[]): Partial<SeededTest> {
+  const kept = nodes.toSorted((a, b) => a - b);
+  const renumber = <Fault extends { process: number }>(faults: readonly Fault[]) =>
+    faults.map((fault) => ({ ...fault, process: kept.indexOf(fault.process) }))
+      .filter(({ process }) => process >= 0);
+  const cuts = test.cuts.map((cut) => ({
+    ...cut,
+    parts: cut.parts.map((part) => part.map((node) => kept.indexOf(node)).filter((n) => n >= 0))
+      .filter(({ length }) => length > 0),
+  }));
+  return {
+    nodes: kept.length,
+    cuts: cuts.filter(({ parts }) => parts.length > 1),
+    crashes: renumber(test.crashes),
+    restarts: renumber(test.restarts),
+    stops: renumber(test.stops),
+  };
+}
+
+function* withoutOneFault(plan: FaultPlan): Generator<[string, Partial<FaultPlan>]> {
+  const { crashes, restarts, stops, cuts } = plan;
+  const without = <Fault>(faults: readonly Fault[], removed?: Fault) =>
+    faults.filter((f) => f !== removed);
+  for (const [i, cut] of cuts.entries()) yield [`cut ${i}`, { cuts: without(cuts, cut) }];
+  for (const [i, stop] of stops.entries()) yield [`stop ${i}`, { stops: without(stops, stop) }];
+  for (const [i, crash] of crashes.entries()) {
+    const restart = restartAfter(restarts, crash);
+    yield [`crash ${i}`, {
+      crashes: without(crashes, crash),
+      restarts: without(restarts, restart),
+    }];
+  }
+}

@@ -1,0 +1,67 @@
+/** `mpcomm test`: runs a user's program under faults and checks its behaviour. */
+
+import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { WORKLOADS } from "../protocol/messages.ts";
+import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
+import { quote } from "../../cli/quote.ts";
+import { checkEnvironmentIsInheritable, findStrayArgument } from "../../cli/user_command.ts";
+import { refuseOnWindows } from "../../cli/windows.ts";
+
+const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
+
+export const command: Command<TestOptions> = {
+  usage: [USAGE, "test [WORKLOAD] --grade FILE [OPTIONS]"],
+  description: [
+    "Starts copies of a program in any language, acts as the network between them and as their " +
+    "clients, and checks their answers. Programs written for Maelstrom run unchanged.",
+    "A node reads one JSON object per line from stdin, prints its messages to stdout in the same " +
+    "format, and flushes them. Everything else goes to stderr. The first message gives the node " +
+    "its name:",
+    // The spaces let the help wrap these lines.
+    '{"src": "c0", "dest": "n0", "body": {"type": "init", "msg_id": 1, "node_id": "n0", ' +
+    '"node_ids": ["n0", "n1"]}}',
+    '{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}',
+    'Every request is answered like this, with "_ok" appended to its type. Nodes may send each ' +
+    "other any messages, and may use the services lin-kv, seq-kv, lww-kv and lin-tso. In the " +
+    'multicast workload, a node receives {"type": "multicast", "message": M}, and each node ' +
+    'reports each delivery to "dest": "app" as {"type": "deliver", "message": M}. ' +
+    "docs/workloads.md describes all workloads.",
+    "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive. With --json, " +
+    "stdout has the events trial, verdict, grade, message, stderr and report.",
+  ],
+  parser: testParser,
+  foreignOptions: FOREIGN_OPTIONS,
+  examples: {
+    "test echo -- python3 echo.py": "the first step: does it read, answer and flush?",
+    "test multicast --order causal --topology aws-2020 --report run.html -- ./node":
+      "causal order between regions, with diagrams",
+    "test broadcast --link loss=1% --cut 0,1/2,3,4@2s-5s -- ruby broadcast.rb":
+      "does it catch up after a cut?",
+    "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
+      "look for a failing run, and shrink it",
+    "test --grade class.txt --runs 5 --report pages": "grade all programs of a class",
+  },
+  check({ workload, command, grade, trace, runs = 1 }, args) {
+    const stray = findStrayArgument(command, args);
+    if (stray !== undefined) {
+      throw new UsageError(`unexpected ${quote(stray)} before --: the whole command goes after it`);
+    }
+    if (trace && (grade !== undefined || runs > 1)) {
+      throw new UsageError(`--trace: is for one run, not for ${grade ? "--grade" : "--runs"}`);
+    }
+    if (grade !== undefined) {
+      if (command.length > 0) throw new UsageError("--grade: the commands come from the file");
+    } else if (workload === undefined) {
+      throw new UsageError(`WORKLOAD is missing: one of ${WORKLOADS.join(", ")}`);
+    } else if (!command[0]) throw new UsageError(`COMMAND is missing: ${USAGE}`);
+  },
+  async run(options, terminal) {
+    refuseOnWindows("test");
+    checkEnvironmentIsInheritable();
+    const { grade } = options;
+    return grade === undefined
+      ? await (await import("./run_seeds.ts")).runTest(options, terminal)
+      : await (await import("./run_grade.ts")).runGrade(grade, options, terminal);
+  },
+};

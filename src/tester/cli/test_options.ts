@@ -1,0 +1,337 @@
+/**
+ * The options of `mpcomm test`, their defaults, and their conversion back to arguments.
+ *
+ * No parser has a default, so that a class file can add to the command line's options, and so that
+ * the command that repeats a run names only the relevant ones.
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import { multiple } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { argument } from "@optique/core/primitives";
+import type { OptionName } from "@optique/core/usage";
+import type { ValueParser } from "@optique/core/valueparser";
+import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import { quote } from "../../cli/quote.ts";
+import { plannedCuts, plannedIntervals, plannedMoments } from "../../cli/values/fault_plan.ts";
+import { link, linkOption } from "../../cli/values/link.ts";
+import { parseSeconds, wholeNumber } from "../../cli/values/numbers.ts";
+import { file } from "../../cli/values/path.ts";
+import { byteSize, duration, percentage } from "../../cli/values/quantities.ts";
+import { topology } from "../../cli/values/topology.ts";
+import { anyText, valueParser } from "../../cli/values/value_parser.ts";
+import { keywordList, word } from "../../cli/values/keywords.ts";
+import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import { faultListOption } from "../../multicast/cli/fault_options.ts";
+import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
+import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
+import {
+  CLIENTS_MAX,
+  NEIGHBOURHOODS,
+  NODES_MAX,
+  type WorkloadName,
+  WORKLOADS,
+} from "../protocol/messages.ts";
+import { FAULT_KINDS } from "./draw_faults.ts";
+
+const HOUR_MS = 3_600_000;
+const RATE_MAX = 100_000;
+
+export const DEFAULTS = {
+  nodes: 5,
+  clientsPerNode: 2,
+  rate: 100,
+  timeMs: 5000,
+  timeoutMs: 5000,
+  /** The same as Maelstrom's. */
+  settleMs: 10_000,
+  memoryBytes: 2 ** 30,
+  order: ["total"],
+  isolation: "strict-serializable",
+  neighbours: "grid",
+} as const;
+
+/** `echo` is meant for a first try, and nothing excuses a missing answer there. */
+export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const;
+
+/** The name and the value parser of each option, by field. */
+const VALUES = {
+  nodes: ["--nodes", wholeNumber("N", { min: 1, max: NODES_MAX })],
+  clients: ["--clients", wholeNumber("N", { min: 1, max: CLIENTS_MAX })],
+  rate: ["--rate", requestRate()],
+  timeMs: ["--time", loadTime()],
+  neighbours: [
+    "--neighbours",
+    word({ metavar: "SHAPE", noun: "shape of neighbours", known: NEIGHBOURHOODS }),
+  ],
+  order: ["--order", keywordList({ metavar: "ORDER", noun: "order", known: CLAIMED_ORDERS })],
+  isolation: [
+    "--isolation",
+    word({ metavar: "LEVEL", noun: "isolation level", known: ISOLATION_LEVELS }),
+  ],
+  availability: ["--availability", withSynonym(percentage(), "total", "100%")],
+  timeoutMs: ["--timeout", duration({ minMs: 10, maxMs: HOUR_MS })],
+  settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
+  topology: ["--topology", topology()],
+  link: ["--link", { ...link(), format: formatLinkOverride }],
+  cuts: ["--cut", withNodeNames(plannedCuts())],
+  crashes: ["--crash", withNodeNames(plannedMoments())],
+  restarts: ["--restart", withNodeNames(plannedMoments())],
+  stops: ["--stop", withNodeNames(plannedIntervals())],
+  faults: [
+    "--faults",
+    withSynonym(
+      keywordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS }),
+      "partition",
+      "cut",
+    ),
+  ],
+  seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
+  runs: ["--runs", wholeNumber("K", { min: 1, max: 1_000_000 })],
+  memoryBytes: ["--max-memory", byteSize({ min: 2 ** 20, max: 2 ** 40 })],
+  maxTimeMs: ["--max-time", duration({ minMs: 100, maxMs: 24 * HOUR_MS })],
+} as const;
+
+function declare<T>(
+  [name, value]: readonly [OptionName, ValueParser<"sync", T>],
+  description: string,
+) {
+  return maybe(name, value, description);
+}
+
+/** The options, grouped as in the help. */
+export const loadOptions = object("Requests", {
+  nodes: declare(VALUES.nodes, "How many copies of the program to run (default: 5; for echo, 1)"),
+  clients: declare(
+    VALUES.clients,
+    "How many clients, each with one request at a time (default: two for each node; multicast " +
+      "uses one)",
+  ),
+  rate: declare(VALUES.rate, "Requests per second, over all clients (default: 100)"),
+  timeMs: declare(
+    VALUES.timeMs,
+    "How long clients send requests (default: 5s, or until the last planned fault; for echo, " +
+      "300ms)",
+  ),
+  neighbours: declare(
+    VALUES.neighbours,
+    `With broadcast, the neighbours suggested to nodes: ${NEIGHBOURHOODS.join(", ")} (default: ` +
+      "grid)",
+  ),
+});
+
+export const claimOptions = object("What the program claims", {
+  order: declare(
+    VALUES.order,
+    "With multicast: reliable (no order), fifo, causal (includes fifo) or total, or several, such " +
+      "as causal,total (default: total)",
+  ),
+  uniform: toggle(
+    ["--uniform"],
+    "A node's deliveries, reads and acknowledgements count even if it crashes permanently",
+  ),
+  isolation: declare(
+    VALUES.isolation,
+    `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: the last)`,
+  ),
+  availability: declare(
+    VALUES.availability,
+    "The share of requests to running nodes that must succeed (default: a tenth, or the run is " +
+      "inconclusive; for echo, 100%)",
+  ),
+  timeoutMs: declare(
+    VALUES.timeoutMs,
+    "How long an answer may take; init gets at least twice as long (default: 5s)",
+  ),
+  settleMs: declare(
+    VALUES.settleMs,
+    "How long nodes may still differ after requests and faults have ended (default: 10s)",
+  ),
+});
+
+export const faultOptions = object("Faults", {
+  topology: declare(
+    VALUES.topology,
+    "Assign the nodes to regions in turn: aws-2020, lan or a file",
+  ),
+  link: linkOption("Delay, loss and other faults of the links between nodes"),
+  cuts: faultListOption(
+    ...VALUES.cuts,
+    "Cut nodes off from each other: with 0,1/2,3,4@2s-4s, n0 and n1 reach none of the others. " +
+      "This and the next three may be lists, or be given several times",
+  ),
+  crashes: faultListOption(...VALUES.crashes, "Kill a node, as by kill -9, such as 2@3s"),
+  restarts: faultListOption(
+    ...VALUES.restarts,
+    "Restart a killed node, such as 2@4s. It keeps its files in the folder $MPCOMM_DATA",
+  ),
+  stops: faultListOption(...VALUES.stops, "Pause a node, as by SIGSTOP, such as 2@1s-3s"),
+  faults: declare(
+    VALUES.faults,
+    "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
+      "permanently), restart",
+  ),
+});
+
+export const runOptions = object("Runs", {
+  seed: declare(
+    VALUES.seed,
+    "Seed for requests, faults and the fate of each message (default: a new one, which is printed)",
+  ),
+  runs: declare(
+    VALUES.runs,
+    "Try up to K seeds, and shrink the first run that fails (default: one run)",
+  ),
+  memoryBytes: declare(
+    VALUES.memoryBytes,
+    "How much memory a node may use, including its children (default: 1GiB)",
+  ),
+  maxTimeMs: declare(
+    VALUES.maxTimeMs,
+    "Time limit for all runs of a program (default: none; with --grade, 10m)",
+  ),
+});
+
+/** Parses the whole command line of `mpcomm test`. */
+export const testParser = merge(
+  object("Arguments", {
+    workload: maybeArgument(
+      word({ metavar: "WORKLOAD", noun: "workload", known: WORKLOADS }),
+      `The requests that clients send: ${WORKLOADS.join(", ")}`,
+    ),
+    command: multiple(
+      argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
+    ),
+  }),
+  loadOptions,
+  claimOptions,
+  faultOptions,
+  runOptions,
+  object("Options", {
+    noShrink: toggle(["--no-shrink"], "With --runs, don't shrink the run that fails"),
+    jobs: maybe(
+      "--jobs",
+      wholeNumber("N", { min: 1, max: 256 }),
+      "How many runs, or programs of a class, to test in parallel (default: one for each core)",
+    ),
+    trace: toggle(["--trace"], "Print each message, and each line of the nodes' stderr"),
+    report: maybe(
+      "--report",
+      file(),
+      "Write a page with all messages and stderr in a diagram; with --grade, a folder of pages",
+    ),
+    grade: maybe(
+      "--grade",
+      file(),
+      "Test all programs in a file with lines of NAME WORKLOAD COMMAND, or of NAME COMMAND if a " +
+        "workload is given here",
+    ),
+  }),
+  outputOptions,
+);
+
+/** The options of `mpcomm test`. */
+export type TestOptions = InferValue<typeof testParser>;
+
+const EXAMPLE = "as in 'mpcomm test echo -- python3 echo.py'";
+
+/** What to write instead of Maelstrom's options and other likely guesses. */
+export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
+  "-w": `the workload comes first, ${EXAMPLE}`,
+  "--workload": `the workload comes first, ${EXAMPLE}`,
+  "--bin": `the program comes last, after --, ${EXAMPLE}`,
+  "--node-count": "write --nodes",
+  "--time-limit": "write --time",
+  "--concurrency": "write --clients with the number of all clients",
+  "--latency": "write --link delay=100ms",
+  "--latency-dist": "write --link delay=100ms,jitter=100ms",
+  "--nemesis": "write --faults cut",
+  "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
+  "--consistency-models": "write --isolation",
+  "--key-count": "leave it out: transactions use four keys at a time",
+  "--max-txn-length": "leave it out: a transaction has up to four steps",
+  "--max-writes-per-key": "leave it out: a key is written 16 times",
+  "--test-count": "write --runs",
+  "--log-stderr": "write --trace",
+  "--log-net-send": "write --trace",
+  "--log-net-recv": "write --trace",
+  "--neighbors": "write --neighbours",
+  "--shrink": "with --runs, the run that fails is shrunk by default",
+};
+
+/** The options that define a test. */
+export type TestFlags =
+  & InferValue<typeof loadOptions>
+  & InferValue<typeof claimOptions>
+  & InferValue<typeof faultOptions>
+  & InferValue<typeof runOptions>;
+
+/** A program, and how to test it. */
+export interface TestSpec extends TestFlags {
+  readonly workload: WorkloadName;
+  readonly command: readonly [string, ...string[]];
+}
+
+/** Whether an option was given. */
+export function isGiven(value: unknown): boolean {
+  return value !== undefined && value !== false && !(Array.isArray(value) && value.length === 0);
+}
+
+/** Returns the command-line name of an option. */
+export function optionName(field: keyof TestFlags): string {
+  return field === "uniform" ? "--uniform" : VALUES[field][0];
+}
+
+/** Formats options as command-line arguments. */
+export function formatFlags(flags: Partial<TestFlags>): string[] {
+  const args = Object.entries(VALUES).flatMap(([field, [name, kind]]) => {
+    const value = flags[field as keyof typeof VALUES];
+    return isGiven(value) ? [name, kind.format(value as never)] : [];
+  });
+  return flags.uniform ? [...args, "--uniform"] : args;
+}
+
+/** Returns the arguments after `mpcomm` that run a test, with extra options. */
+export function testArgs(test: TestSpec, ...extra: readonly string[]): string[] {
+  return ["test", test.workload, ...formatFlags(test), ...extra, "--", ...test.command];
+}
+
+/** Also accepts n2 for 2. */
+function withNodeNames<T>(kind: ValueParser<"sync", T>) {
+  return withSynonym(kind, /\bn(?=\d)/g, "");
+}
+
+/** Also accepts a synonym, such as Maelstrom's term. */
+function withSynonym<T>(kind: ValueParser<"sync", T>, synonym: string | RegExp, canonical: string) {
+  return { ...kind, parse: (text: string) => kind.parse(text.replace(synonym, canonical)) };
+}
+
+/** Parses `100`, as in Maelstrom, or `100/s`. */
+function requestRate(): ValueParser<"sync", number> {
+  return valueParser({
+    metavar: "RATE",
+    example: "1",
+    parse(text) {
+      const rate = Number(/^(\d{1,6}(?:\.\d{1,3})?)(?:\/s)?$/.exec(text)?.[1]);
+      if (rate <= RATE_MAX) return rate;
+      throw new RangeError(`expected a number from 0 to ${RATE_MAX}, got ${quote(text)}`);
+    },
+    format: String,
+  });
+}
+
+/** Parses a duration, or plain seconds as in Maelstrom. */
+function loadTime(): ValueParser<"sync", number> {
+  return valueParser({
+    metavar: "DURATION",
+    example: "1s",
+    parse(text) {
+      const ms = parseSeconds(text);
+      if (ms >= 1 && ms <= HOUR_MS) return ms;
+      throw new RangeError(`expected a duration from 1ms to 60m, got ${quote(text)}`);
+    },
+    format: formatDuration,
+  });
+}

@@ -1,0 +1,179 @@
+/**
+ * Prints the results of `mpcomm test`, as text and as JSON.
+ *
+ * Everything that comes from the program under test is sanitized for the terminal here.
+ */
+
+import { plural } from "../../base/plural.ts";
+import { printable } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import { commandLine } from "../../os/shell_quote.ts";
+import { briefJson, truncate } from "../../base/json_text.ts";
+import { formatTable } from "../../base/table.ts";
+import type { Verdict } from "../checkers/check_run.ts";
+import { lastDeliveryTimes } from "../checkers/multicast.ts";
+import { SET_SCHEMAS, staleTimes } from "../checkers/sets.ts";
+import type { Finding, TranscriptListener } from "../host/test_run_host.ts";
+import { nodeName } from "../protocol/messages.ts";
+import {
+  describeSummary,
+  requestTable,
+  type RunSummary,
+  summarize,
+} from "../report/run_summary.ts";
+import type { CheckedRun } from "./checked_run.ts";
+import { testArgs, type TestSpec } from "./test_options.ts";
+import { testSize } from "./test_settings.ts";
+
+/** How much of a message `--trace` prints. */
+const TRACED_LENGTH = 400;
+
+/** Returns the command line that runs a test. */
+export function testCommandLine(test: TestSpec, ...extra: readonly string[]): string {
+  return commandLine(["mpcomm", ...testArgs(test, ...extra)]);
+}
+
+/** Formats a size such as "5 nodes, 100 requests a second for 5s". */
+export function describeSize(test: TestSpec): string {
+  const { nodes, rate, timeMs } = testSize(test);
+  return `${plural(nodes, "node")}, ${plural(rate, "request")} a second for ${
+    formatDuration(timeMs)
+  }`;
+}
+
+/** Computes the statistics of a run. */
+export function summarizeRun({ test: { workload }, record }: CheckedRun): RunSummary {
+  if (workload === "multicast") return summarize(record, { delivered: lastDeliveryTimes(record) });
+  if (workload !== "broadcast" && workload !== "g-set") return summarize(record);
+  return summarize(record, { stale: staleTimes(record, SET_SCHEMAS[workload]) });
+}
+
+/** Builds the `trial` JSON event for a run. */
+export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>> {
+  const { test, verdict, findings } = run;
+  return {
+    event: "trial",
+    workload: test.workload,
+    seed: test.seed,
+    nodes: testSize(test).nodes,
+    verdict,
+    ...reasonFields(run),
+    properties: findings.map(({ property, isPromised, outcome, sentence }) => (
+      { property, promised: isPromised, outcome, sentence }
+    )),
+    ...summarizeRun(run),
+    command: testCommandLine(test),
+  };
+}
+
+/** Returns the event fields that explain why a run didn't pass. They are null if it did. */
+export function reasonFields(run: CheckedRun | null) {
+  const { property = null, sentence = null, advice = null, witness = null } = run?.reason ?? {};
+  return {
+    property,
+    sentence,
+    advice,
+    witness: witness && {
+      nodes: witness.nodes.map(nodeName),
+      atMs: Math.round(witness.at),
+      requests: witness.requests.map((
+        { client, node, body, answer, requestedAt, answeredAt },
+      ) => ({
+        client,
+        node: nodeName(node),
+        body,
+        answer,
+        askedAtMs: requestedAt,
+        answeredAtMs: answer && answeredAt,
+      })),
+      stderr: run!.stderrExcerpt?.lines ?? [],
+    },
+  };
+}
+
+/** Prints the tables of a run, unless a node error aborted it. */
+export function printTables(run: CheckedRun, terminal: Terminal): void {
+  if (run.record.nodeError !== null) return;
+  const summary = summarizeRun(run);
+  const style = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
+  const [header, rows] = requestTable(summary);
+  const verdicts = run.findings.map(({ property, outcome, isPromised, sentence }) => [
+    property,
+    !isPromised
+      ? terminal.dim(`${outcome} (not claimed)`)
+      : outcome === "inconclusive"
+      ? property === run.reason?.property
+        ? outcome
+        : printable(`${outcome}: ${truncate(sentence!, 60)}`)
+      : terminal[outcome === "holds" ? "green" : "red"](outcome),
+  ]);
+  const blocks = [
+    rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
+    describeSummary(summary, run.record.isFull).join("\n"),
+    formatTable(["property", "verdict"], verdicts, style),
+  ];
+  terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
+}
+
+/** Colours a verdict. */
+export function styleVerdict(verdict: Verdict, terminal: Terminal, word: string = verdict): string {
+  return terminal[verdict === "right" ? "green" : verdict === "wrong" ? "red" : "bold"](word);
+}
+
+/** Formats a finding as a full sentence: "fifo was violated: ...". */
+function describeFinding({ property, outcome, sentence }: Finding): string {
+  const isPlain = outcome === "inconclusive" || property === "protocol";
+  return withFullStop(isPlain ? sentence! : `${property} was violated: ${sentence}`);
+}
+
+/** Returns the lines that explain a failure and give advice. */
+export function explainFailure(run: CheckedRun): string[] {
+  const { advice } = run.reason!;
+  return [
+    describeFinding(run.reason!),
+    ...advice === null ? [] : [withFullStop(advice)],
+    ...stderrLines(run),
+  ]
+    .map(printable);
+}
+
+/** Returns the stderr lines that may explain a failure, with a heading. */
+export function stderrLines({ stderrExcerpt, reason }: CheckedRun): string[] {
+  if (stderrExcerpt === null || reason === null) return [];
+  const name = nodeName(stderrExcerpt.node);
+  return [
+    stderrExcerpt.isException
+      ? `${name} also wrote an exception to stderr:`
+      : `The end of ${name}'s stderr:`,
+    ...stderrExcerpt.lines.map((line) => `  ${line.replaceAll("\t", "  ")}`),
+  ];
+}
+
+function withFullStop(sentence: string): string {
+  return sentence.endsWith("?") ? sentence : `${sentence}.`;
+}
+
+/** Prints each message when it arrives or is dropped, and each line of stderr. */
+export function tracer(
+  terminal: Terminal,
+  timeOf: (at: number) => number | null,
+): TranscriptListener {
+  const print = (at: number, text: string, event: Readonly<Record<string, unknown>>) => {
+    const atMs = timeOf(at);
+    if (terminal.json) return terminal.event({ ...event, atMs });
+    const time = atMs === null ? "start" : (atMs / 1000).toFixed(4);
+    terminal.result(`${terminal.dim(time.padStart(8))}  ${printable(text)}`);
+  };
+  return {
+    onFlight({ from, to, body, endedAt, fate, isDuplicate }) {
+      const remark = fate !== "arrived" ? ` (${fate})` : isDuplicate ? " (again)" : "";
+      const event = { event: "message", from, to, body, fate, duplicate: isDuplicate };
+      print(endedAt, `${from} -> ${to}${remark} ${briefJson(body, TRACED_LENGTH)}`, event);
+    },
+    onStderrLine({ node, at, text }) {
+      const name = nodeName(node);
+      print(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
+    },
+  };
+}

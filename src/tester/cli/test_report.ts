@@ -1,0 +1,73 @@
+/** Builds the report of a test run. For `multicast`, it includes the same diagrams as `compare`. */
+
+import { BUILD } from "../../cli/version.ts";
+import { commandLine } from "../../os/shell_quote.ts";
+import { runEvent } from "../../multicast/cli/run_verdicts.ts";
+import { reportRun } from "../../multicast/cli/multicast_report.ts";
+import { type OrderReport, REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
+import { checkDeliveries } from "../checkers/multicast.ts";
+import { nodeName } from "../protocol/messages.ts";
+import { testRunReport } from "../report/test_run_report.ts";
+import { describeSummary } from "../report/run_summary.ts";
+import type { CheckedRun } from "./checked_run.ts";
+import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
+
+/** @param verdictText The verdict, in sentences. */
+export async function testReport(
+  run: CheckedRun,
+  verdictText: readonly string[],
+  file: string,
+): Promise<ReportData> {
+  const { test, record } = run;
+  const summary = summarizeRun(run);
+  const hasDeliveries = record.nodeError === null && record.deliveries.length > 0;
+  return {
+    format: REPORT_FORMAT,
+    title: `${test.workload}: ${commandLine(test.command)}`,
+    provenance: {
+      version: BUILD,
+      command: testCommandLine(test, "--report", file),
+      facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
+    },
+    summary: verdictText,
+    orders: hasDeliveries ? [await deliveryReport(run)] : [],
+    ring: null,
+    gossip: null,
+    persistent: null,
+    testRun: testRunReport({
+      ...run,
+      stderrExcerpt: stderrLines(run),
+      summary,
+      statsText: describeSummary(summary, record.isFull),
+    }),
+  };
+}
+
+async function deliveryReport({ test, record, findings }: CheckedRun): Promise<OrderReport> {
+  const { run, judgement } = checkDeliveries(record, test.uniform);
+  const names = Array.from({ length: record.nodes }, (_, node) => nodeName(node));
+  const demanded = REPORTED_PROPERTIES.filter((name) =>
+    findings.some(({ property, isPromised }) => property === name && isPromised)
+  );
+  const event = runEvent({
+    order: "none",
+    demanded,
+    peers: record.nodes,
+    messagesPerPeer: 0,
+    latencyOf: "last-delivery",
+    measuresRate: false,
+  }, judgement);
+  const report = await reportRun(
+    { event, judgement, run, names, logNames: names, regions: [], delays: null, trace: null },
+  );
+  return {
+    ...report,
+    // This isn't one of mpcomm's orders, so the program's claims count as its promises.
+    event: { ...event, order: "Multicasts and deliveries", promised: demanded },
+    verdicts: report.verdicts.map(({ isDemanded = false, ...verdict }) => (
+      { ...verdict, isPromised: isDemanded }
+    )),
+    latency: null,
+  };
+}

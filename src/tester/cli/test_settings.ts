@@ -1,0 +1,187 @@
+/** Validates a test's options and converts them to the settings of its runs. */
+
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { loadTopology } from "../../cli/topology_file.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { checkPlan } from "../../cli/values/fault_plan.ts";
+import { LinkModel } from "../../net/emulation/link_model.ts";
+import { combineLinks, holdBackMs, PERFECT_LINK } from "../../net/emulation/link_spec.ts";
+import { regionOf, type Topology } from "../../net/emulation/topology.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
+import { firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
+import { type Claims, interimVerdict } from "../checkers/check_run.ts";
+import type { TestRunSettings } from "../host/test_run_host.ts";
+import { NEIGHBOURHOODS, REQUESTS_MAX, type WorkloadName } from "../protocol/messages.ts";
+import { drawFaults } from "./draw_faults.ts";
+import {
+  DEFAULTS,
+  ECHO_DEFAULTS,
+  isGiven,
+  optionName,
+  type TestFlags,
+  type TestSpec,
+} from "./test_options.ts";
+
+/** A test with all random choices fixed, which defines one run. */
+export interface SeededTest extends TestSpec {
+  readonly seed: number;
+}
+
+/** Random stream ids. They follow those that `TestRun` uses itself. */
+const Stream = { links: 10, faults: 11 } as const;
+
+/** How long clients continue after the last planned fault, unless `--time` is given. */
+const AFTER_FAULTS_MS = 500;
+
+const EVENTUAL: readonly WorkloadName[] = [
+  "broadcast",
+  "multicast",
+  "g-set",
+  "g-counter",
+  "pn-counter",
+  "kafka",
+];
+
+/** The options that apply only to some workloads. */
+const ONLY_FOR: Readonly<Partial<Record<keyof TestFlags, readonly WorkloadName[]>>> = {
+  order: ["multicast"],
+  neighbours: ["broadcast"],
+  isolation: ["txn-rw-register", "txn-list-append"],
+  uniform: EVENTUAL,
+};
+
+/** Returns the given options that don't apply to a workload. */
+export function inapplicableFlags(flags: TestFlags, workload: WorkloadName): (keyof TestFlags)[] {
+  return (Object.keys(ONLY_FOR) as (keyof TestFlags)[])
+    .filter((field) => isGiven(flags[field]) && !ONLY_FOR[field]!.includes(workload));
+}
+
+/** Returns the size of a test, with defaults filled in. */
+export function testSize(
+  test: TestSpec,
+): { nodes: number; clients: number; rate: number; timeMs: Millis } {
+  const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
+  const { nodes = defaults.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
+  const plannedMs = planEnd(test);
+  const { timeMs = plannedMs < defaults.timeMs ? defaults.timeMs : plannedMs + AFTER_FAULTS_MS } =
+    test;
+  return { nodes, clients, rate: test.rate ?? DEFAULTS.rate, timeMs };
+}
+
+function planEnd({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
+  const moments = [...crashes, ...restarts].map(({ atMs }) => atMs);
+  return Math.max(0, ...moments, ...[...stops, ...cuts].map(({ untilMs }) => untilMs));
+}
+
+/** @throws {UsageError} If the test can't be run. The message names the option. */
+export function checkTest(test: TestSpec): void {
+  const { workload, faults } = test;
+  const { nodes, clients, rate, timeMs } = testSize(test);
+  const refuse = (text: string) => {
+    throw new UsageError(text);
+  };
+  for (const field of inapplicableFlags(test, workload)) {
+    refuse(`${optionName(field)}: is for ${ONLY_FOR[field]!.join(", ")}, not for ${workload}`);
+  }
+  if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
+    refuse(
+      `--topology: is for regions; for the neighbours of nodes use --neighbours ${test.topology}`,
+    );
+  }
+  if (clients < nodes) refuse(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
+  if (rate * timeMs / 1000 > REQUESTS_MAX) {
+    refuse(
+      `--rate: a run has at most ${REQUESTS_MAX} requests: use a lower rate, or a shorter --time`,
+    );
+  }
+  if (planEnd(test) > timeMs) {
+    const actual = formatDuration(timeMs);
+    const needed = formatDuration(planEnd(test));
+    refuse(`--time: after ${actual} the run is over, but faults are planned until ${needed}`);
+  }
+  if (faults !== undefined && firstFaultOption(test) !== null) {
+    refuse(`--faults: can't be used with ${firstFaultOption(test)}`);
+  }
+  if (workload === "multicast" && (test.restarts.length > 0 || faults?.includes("restart"))) {
+    refuse(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);
+  }
+  try {
+    checkPlan(test, nodes);
+  } catch (error) {
+    // The hint after the semicolon is about the numbering of peers, which doesn't apply to nodes.
+    refuse((error as Error).message.split("; ")[0]!);
+  }
+  if (test.crashes.length - test.restarts.length >= nodes) {
+    refuse("--crash: no node would be left");
+  }
+}
+
+/** @throws {UsageError} If the test names a topology that doesn't exist. */
+export async function loadTestTopology(
+  { topology }: Pick<TestSpec, "topology">,
+  warn: Warn,
+): Promise<Topology | null> {
+  try {
+    return topology === undefined ? null : await loadTopology(topology, warn);
+  } catch (error) {
+    throw inputError(error, "--topology");
+  }
+}
+
+/** Returns the run of a test for one seed. */
+export function withSeed(test: TestSpec, seed: number): SeededTest {
+  const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
+  if (test.faults === undefined) return run;
+  const { nodes, timeMs } = testSize(test);
+  const plan = drawFaults(test.faults, nodes, timeMs, new Random([seed, Stream.faults]));
+  return { ...run, ...plan, timeMs };
+}
+
+/** Returns the guarantees that the program is checked against. */
+export function testClaims(test: TestSpec): Claims {
+  const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
+  const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
+  const { timeoutMs = DEFAULTS.timeoutMs } = test;
+  return { workload, order, uniform, isolation, availability, timeoutMs };
+}
+
+/** Returns the settings of a run. Services are in the region of the first node. */
+export function runSettings(test: SeededTest, topology: Topology | null): TestRunSettings {
+  const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
+  const size = testSize(test);
+  const claims = testClaims(test);
+  const linkSpec = (from: number, to: number) => {
+    const [a, b] = [from, to].map((each) =>
+      topology && regionOf(topology, each < size.nodes ? each : 0)
+    );
+    return combineLinks(topology?.link(a!, b!) ?? PERFECT_LINK, test.link ?? {});
+  };
+  let delayMs = 0;
+  for (let from = 0; from < size.nodes; from++) {
+    for (let to = 0; to < size.nodes; to++) {
+      const spec = linkSpec(from, to);
+      const heldMs = spec.reorderRate > 0 ? holdBackMs(spec) : 0;
+      delayMs = Math.max(delayMs, spec.delayMs + spec.jitterMs + heldMs);
+    }
+  }
+  return {
+    workload,
+    seed,
+    neighbours,
+    settleMs,
+    delayMs,
+    ...size,
+    plan: pickPlan(test),
+    timeoutMs: claims.timeoutMs,
+    awaitsAll: claims.availability > 0,
+    linkOf(from, to) {
+      const spec = linkSpec(from, to);
+      const fate = new LinkModel(spec, new Random([seed, Stream.links, from, to]));
+      return { delayMs: spec.delayMs, next: () => fate.next() };
+    },
+    interimVerdict: (record) => interimVerdict(record, claims),
+  };
+}

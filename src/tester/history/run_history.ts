@@ -1,0 +1,93 @@
+/** The history of a test run, and the queries that checkers and reports share. */
+
+import type { FaultSpan } from "../../history/network_trace.ts";
+import { restartAfter } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import { linksBetween } from "../../multicast/history/fault_trace.ts";
+import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
+
+export type { Body, WorkloadName } from "../protocol/messages.ts";
+export type { InterimVerdict } from "../protocol/convergence.ts";
+export type * from "../protocol/run_record.ts";
+
+/** A line that a node wrote to stderr. */
+export interface StderrLine {
+  readonly node: number;
+  /** When the line was read. */
+  readonly at: Millis;
+  readonly text: string;
+}
+
+/**
+ * The messages and stderr that were kept for the report. Times have the same origin as in the
+ * record.
+ */
+export interface TranscriptData {
+  /** In the order in which they arrived or were dropped. */
+  readonly flights: readonly Flight[];
+  readonly stderrLines: readonly StderrLine[];
+  /** Whether everything fitted within the limits. */
+  readonly isComplete: boolean;
+}
+
+/** The verdict on one property. */
+export interface Finding {
+  readonly property: string;
+  /** Like the next two texts, a sentence without a full stop. */
+  readonly description: string;
+  /** Whether a violation fails the test. */
+  readonly isPromised: boolean;
+  readonly outcome: "holds" | "violated" | "inconclusive";
+  /** How the property was violated, or why the result is inconclusive; null if it holds. */
+  readonly sentence: string | null;
+  /** The likely cause, or what to do. */
+  readonly advice: string | null;
+  /** Whether the violation would disappear once the nodes catch up. */
+  readonly mayResolve: boolean;
+  /** Non-null if and only if the property is violated. */
+  readonly witness: Witness | null;
+}
+
+/** The evidence for a violation. */
+export interface Witness {
+  readonly nodes: readonly number[];
+  readonly at: Millis;
+  readonly requests: readonly Request[];
+  /** Indices into the record's deliveries. */
+  readonly deliveries: readonly number[];
+}
+
+export function allNodes({ nodes }: Pick<RunRecord, "nodes">): number[] {
+  return Array.from({ length: nodes }, (_, node) => node);
+}
+
+/** Returns the nodes that crashed and weren't restarted. */
+export function crashedNodes(
+  { plan: { crashes, restarts }, endedAt }: RunRecord,
+): ReadonlySet<number> {
+  return new Set(
+    crashes.filter((crash) => crash.atMs <= endedAt && !restartAfter(restarts, crash))
+      .map(({ process }) => process),
+  );
+}
+
+/** Returns the faults that started before the run ended, in time order. */
+export function injectedFaults(record: RunRecord): FaultSpan[] {
+  const { plan: { crashes, restarts, stops, cuts }, requests, endedAt } = record;
+  const span = (kind: FaultSpan["kind"], process: number | null, at: Millis, end = Infinity) => (
+    { kind, process, links: [], at, end: end <= endedAt ? end : null }
+  );
+  const faults: FaultSpan[] = [
+    ...crashes.map((crash) =>
+      span("crash", crash.process, crash.atMs, restartAfter(restarts, crash)?.atMs)
+    ),
+    ...stops.map(({ process, fromMs, untilMs }) => span("pause", process, fromMs, untilMs)),
+    ...cuts.map((cut) => ({
+      ...span("cut", null, cut.fromMs, cut.untilMs),
+      links: linksBetween(cut.parts),
+    })),
+  ];
+  // Without any request, the run may never have reached its faults.
+  if (requests.length === 0 && record.nodeError !== null) return [];
+  return faults.filter(({ at }) => at <= endedAt).sort((a, b) => a.at - b.at);
+}

@@ -1,0 +1,267 @@
+/** One copy of the program under test: its process, its three streams, and their errors. */
+
+import type { Buffer } from "node:buffer";
+import { waitAtMost } from "../../os/pause.ts";
+import { signalGroup } from "../../os/process_groups.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Diagnostic } from "../protocol/answers.ts";
+import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
+import type { NodeError } from "../protocol/run_record.ts";
+import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
+import { type ProcessTree, type Reaper, TAG_VARIABLE } from "./reaper.ts";
+import { type NodeChild, spawnNode } from "./node_child.ts";
+
+/** The program under test. */
+export interface Program {
+  readonly command: readonly [string, ...string[]];
+  /** The memory limit of a node, including its children. */
+  readonly memoryBytes: number;
+}
+
+/** Receives a node's output and errors. */
+export interface NodeListener {
+  /** Receives the messages that were read together. */
+  onMessages(node: number, messages: readonly Message[]): void;
+  onStderr(node: number, bytes: Buffer): void;
+  onNodeError(error: NodeError): void;
+  /** Reports an error that isn't the program's fault. */
+  onFailure(error: Error): void;
+}
+
+/** The maximum amount of input that may be waiting for a node. */
+const UNREAD_BYTES_MAX = 64 * 2 ** 20;
+
+/** How long to wait for the newline after a complete message. */
+const LINE_BREAK_MS = 1000;
+
+/** How long to wait for a process's remaining output, whether already written or still buffered. */
+const DRAIN_MS = 2000;
+
+/** The spawn errors that are the program's own fault; see execve(2). */
+const PROGRAM_ERROR_CODES = ["ENOENT", "EACCES", "ENOEXEC"];
+
+const FLUSH_ADVICE = "Flush stdout after each message: print(..., flush=True) in Python, " +
+  "$stdout.sync = true in Ruby, fflush(stdout) in C, std::endl in C++, Flush() for a buffered writer";
+
+export class NodeProcess {
+  readonly #node: number;
+  readonly #program: Program;
+  readonly #listener: NodeListener;
+  readonly #reaper: Reaper;
+  readonly #child: NodeChild;
+  readonly #tree: ProcessTree | null;
+  readonly #closed = Promise.withResolvers<void>();
+  readonly #lines = new LineSplitter();
+  #unwritten = "";
+  /** Whether to ignore all further output and errors. */
+  #isDone = false;
+  #isStopped = false;
+  /** The unterminated output at the last inspection, and when it last changed. */
+  #unterminated = { lines: -1, length: 0, since: 0 };
+
+  /** Spawns the process. */
+  constructor(node: number, program: Program, reaper: Reaper, listener: NodeListener) {
+    this.#node = node;
+    this.#program = program;
+    this.#listener = listener;
+    this.#reaper = reaper;
+    const folder = `${reaper.folder}/${nodeName(node)}`;
+    Deno.mkdirSync(folder, { recursive: true });
+    const tag = reaper.newTag();
+    const [command, ...args] = program.command;
+    const env = { [DATA_VARIABLE]: folder, [TAG_VARIABLE]: tag };
+    const child = this.#child = spawnNode(command, args, env);
+    this.#tree = child.pid === undefined ? null : reaper.adopt(child.pid, tag);
+    child.on("error", (error: Error & { readonly code?: string }) => {
+      if (PROGRAM_ERROR_CODES.includes(error.code ?? "")) {
+        this.#fail("end", diagnoseSpawnError(command, error));
+      } else {listener.onFailure(
+          new Error(`Can't start ${nodeName(node)}: ${error.message}`, { cause: error }),
+        );}
+    });
+    child.on("exit", (code, signal) => void this.#onExit(code, signal));
+    child.on("close", () => this.#closed.resolve());
+    if (this.#tree === null) return;
+    child.stdin.on("error", () => {}); // The process exited or closed its input, which is detected elsewhere.
+    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#read(text));
+    child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));
+  }
+
+  /** Buffers a line for the next `flush`. Returns whether the buffer was empty. */
+  write(line: string): boolean {
+    const isFirst = this.#unwritten === "";
+    this.#unwritten += `${line}\n`;
+    return isFirst;
+  }
+
+  flush(): void {
+    const text = this.#unwritten;
+    this.#unwritten = "";
+    if (this.#isDone || this.#tree === null) return;
+    this.#child.stdin.write(text);
+    if (this.#child.stdin.writableLength <= UNREAD_BYTES_MAX) return;
+    this.#fail("excess", {
+      sentence: `has ${UNREAD_BYTES_MAX / 2 ** 20} MiB of messages waiting that it hasn't read`,
+      advice:
+        "Either it has stopped reading, or the nodes flood each other: forward a message only " +
+        "when it is new, and wait before retransmitting it",
+    });
+  }
+
+  /** Pauses or resumes the process. */
+  setStopped(isStopped: boolean): void {
+    this.#isStopped = isStopped;
+    this.#signal(isStopped ? "SIGSTOP" : "SIGCONT");
+  }
+
+  /** Kills the process and its children. Only its stderr is still read. */
+  kill(): void {
+    if (this.#tree?.groups.size === 0) return;
+    this.#isDone = true;
+    this.#signal("SIGKILL");
+    this.#tree?.groups.clear();
+    if (this.#child.pid !== undefined) this.#reaper.release(this.#child.pid);
+  }
+
+  /** Kills the process as an injected fault, while the run continues. */
+  crash(): void {
+    this.kill();
+    if (this.#tree !== null) this.#reaper.sweep(this.#tree);
+  }
+
+  /** Resolves when a killed process has exited and all its output has been read. */
+  async close(): Promise<void> {
+    if (this.#tree === null) return;
+    await waitAtMost(DRAIN_MS, this.#closed.promise);
+    const { stdin, stdout, stderr } = this.#child;
+    for (const stream of [stdin, stdout, stderr]) stream.destroy();
+  }
+
+  /** Checks for errors that only show over time: memory use, and a missing newline. */
+  inspect(now: Millis): void {
+    const { memoryBytes } = this.#program;
+    if ((this.#tree?.residentBytes ?? 0) > memoryBytes) {
+      const usedMiB = this.#tree!.residentBytes / 2 ** 20;
+      const limitMiB = memoryBytes / 2 ** 20;
+      return this.#fail("excess", {
+        sentence: `used ${Math.ceil(usedMiB)} MiB of memory, but the limit is ${
+          Math.floor(limitMiB)
+        }`,
+        advice: "Look for something that only grows, or allow more with --max-memory",
+      });
+    }
+    const { lines, rest: { length } } = this.#lines;
+    if (
+      this.#isStopped || lines !== this.#unterminated.lines || length !== this.#unterminated.length
+    ) {
+      this.#unterminated = { lines, length, since: now };
+    } else if (
+      now - this.#unterminated.since >= LINE_BREAK_MS && isCompleteMessage(this.#lines.rest)
+    ) {
+      this.#fail("output", this.#missingLineBreak());
+    }
+  }
+
+  /**
+   * Diagnoses a silent node by closing its input: a program that then exits flushes its buffered
+   * output. Returns null if that reveals nothing.
+   */
+  async explainSilence({ sentence }: NodeError): Promise<Diagnostic | null> {
+    this.#isDone = true;
+    if (isCompleteMessage(this.#lines.rest)) {
+      const { sentence: problem, advice } = this.#missingLineBreak();
+      return { sentence: `${nodeName(this.#node)} ${problem}`, advice };
+    }
+    let late = "";
+    this.#child.stdout.on("data", (text: string) => late = (late + text).slice(0, 2 ** 16));
+    this.#child.stdin.end();
+    await waitAtMost(DRAIN_MS, this.#closed.promise);
+    const line = (this.#lines.rest + late).split("\n").find((each) => each.includes("_ok"));
+    if (line === undefined) return null;
+    return {
+      sentence: `${sentence}; only after its input was closed did it print ${truncateLine(line)}`,
+      advice:
+        `${FLUSH_ADVICE}. Read stdin line by line, not up to its end. If it does both, it is slow: ` +
+        "allow more with --timeout",
+    };
+  }
+
+  #missingLineBreak(): Diagnostic {
+    return {
+      sentence:
+        `printed a message without a line break after it: ${
+          truncateLine(this.#lines.rest)
+        } (line ` +
+        `${this.#lines.lines + 1} of its output)`,
+      advice: "End each message with a newline",
+    };
+  }
+
+  #read(text: string): void {
+    if (this.#isDone) return;
+    const messages: Message[] = [];
+    let diagnostic: Diagnostic | null = null;
+    this.#lines.push(text, (line) => {
+      const read = parseLine(line);
+      if (read === null) return true;
+      if ("body" in read) return messages.push(read) > 0;
+      const sentence = `${read.sentence} (line ${this.#lines.lines} of its output)`;
+      diagnostic = { ...read, sentence };
+      return false;
+    });
+    this.#listener.onMessages(this.#node, messages);
+    diagnostic ??= this.#lines.overflow;
+    if (diagnostic !== null) this.#fail("output", diagnostic);
+  }
+
+  async #onExit(code: number | null, signal: string | null): Promise<void> {
+    if (this.#isDone) return;
+    // Its children may hold its streams open.
+    this.#signal("SIGKILL");
+    await waitAtMost(DRAIN_MS, this.#closed.promise);
+    const how = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
+    const { lines } = this.#lines;
+    this.#fail("end", {
+      sentence: lines === 0
+        ? `${how} before it had printed a line`
+        : `${how} after ${lines === 1 ? "its first line" : `${lines} lines`}`,
+      advice: code === 0
+        ? "A node reads stdin, line by line, and answers until it is killed"
+        : code === 127
+        ? "A shell or env exits with that code when a program isn't installed, or when a " +
+          "script's first line has a Windows line ending"
+        : "Its stderr may explain why; --trace shows the messages that it received",
+    });
+  }
+
+  #signal(signal: Deno.Signal): void {
+    for (const group of this.#tree?.groups ?? []) signalGroup(group, signal);
+  }
+
+  #fail(kind: NodeError["kind"], { sentence, advice }: Diagnostic): void {
+    if (this.#isDone) return;
+    this.#isDone = true;
+    const node = this.#node;
+    this.#listener.onNodeError({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice });
+  }
+}
+
+/** Whether a text consists of complete messages, with only newlines missing. */
+function isCompleteMessage(text: string): boolean {
+  const trimmed = text.trim().replace(/(?:\\n|\/n)$/, "");
+  if (!trimmed.endsWith("}")) return false;
+  return /\}\s*(?:\\n|\/n)?\{"/.test(trimmed) || "body" in parseLine(trimmed)!;
+}
+
+function diagnoseSpawnError(
+  command: string,
+  error: Error & { readonly code?: string },
+): Diagnostic {
+  return {
+    sentence: `can't be started: ${
+      error.code === "ENOENT" ? "its interpreter is missing" : error.message
+    }`,
+    advice: `Look at the first line of ${command}: does it start with #!, name a program that is ` +
+      "installed, and have a Unix line ending?",
+  };
+}

@@ -1,0 +1,151 @@
+/**
+ * The reaper is a shell that makes sure that a test run leaves no processes or files behind.
+ *
+ * Each node has its own session, so that it can be killed with its children. Nothing would then
+ * stop the nodes if mpcomm itself were killed, so the reaper kills them when its stdin closes, for
+ * whatever reason. On Linux it also finds daemons that have left their parent and process group, by
+ * an environment variable with their node's tag.
+ *
+ * The reaper also lists the machine's processes, because spawning a process for that would block
+ * the network for milliseconds.
+ */
+
+import { type ChildProcessByStdio, spawn } from "node:child_process";
+import { once } from "node:events";
+import type { Readable, Writable } from "node:stream";
+import { makeTemporaryFolder } from "../../os/files.ts";
+import { LIST_PROCESSES, parseProcesses, type ProcessTable } from "../../os/process_table.ts";
+import { startNodeChild } from "../../os/subprocess.ts";
+
+/** The environment variable that identifies all descendants of a node. */
+export const TAG_VARIABLE = "MPCOMM_NODE";
+
+const SCRIPT = `
+trap '' HUP INT PIPE TERM USR1
+page=$(getconf PAGESIZE) || page=4096
+sweep() {
+  for _ in 1 2 3 4 5; do
+    left=$(grep -lsF "${TAG_VARIABLE}=$1" /proc/[0-9]*/environ | cut -d/ -f3)
+    [ -n "$left" ] || break
+    kill -s KILL $left
+  done
+}
+while read -r order words; do
+  case $order in
+    groups) groups=$words ;;
+    sweep) sweep "$words" ;;
+    list) ${LIST_PROCESSES}; printf '\\0%s\\0' "$page" ;;
+  esac
+done
+for group in $groups; do kill -s KILL -- "-$group"; done
+sweep "$2"
+rm -rf "$1"
+`;
+
+/** A node's process and all its descendants. */
+export interface ProcessTree {
+  readonly tag: string;
+  /** Process groups. */
+  readonly groups: Set<number>;
+  residentBytes: number;
+}
+
+export class Reaper implements AsyncDisposable {
+  /** A temporary folder that the reaper removes when it exits. */
+  readonly folder: string;
+  readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
+  readonly #exited: Promise<unknown>;
+  /** Keyed by the process group of each live node. */
+  readonly #trees = new Map<number, ProcessTree>();
+  readonly #id = crypto.randomUUID();
+  #nextTag = 0;
+  #listing = "";
+  #isListing = false;
+
+  /** @param onList Called after the process trees have been updated. */
+  constructor(onList: () => void) {
+    this.folder = makeTemporaryFolder("mpcomm-nodes-");
+    const args = ["-c", SCRIPT, "mpcomm-reaper", this.folder, this.#id];
+    this.#shell = startNodeChild(() =>
+      spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "pipe", "ignore"] })
+    );
+    this.#exited = once(this.#shell, "close");
+    this.#shell.stdin.on("error", () => {}); // The reaper was killed. mpcomm also kills the nodes itself.
+    this.#shell.stdout.setEncoding("latin1").on("data", (text: string) => {
+      const [list, pageBytes, rest] = (this.#listing += text).split("\0");
+      if (rest === undefined) return;
+      this.#listing = "";
+      this.#isListing = false;
+      this.#update(parseProcesses(list!, Number(pageBytes)));
+      onList();
+    });
+  }
+
+  /** Returns a new tag. No tag is a prefix of another. */
+  newTag(): string {
+    return `${this.#id}-${this.#nextTag++}.`;
+  }
+
+  /** Starts tracking a process group and its descendants. */
+  adopt(group: number, tag: string): ProcessTree {
+    const tree = { tag, groups: new Set([group]), residentBytes: 0 };
+    this.#trees.set(group, tree);
+    this.#sendGroups();
+    return tree;
+  }
+
+  /** Stops tracking a killed tree, because its ids may be reused. */
+  release(group: number): void {
+    if (this.#trees.delete(group)) this.#sendGroups();
+  }
+
+  /** Asynchronously kills the daemons of one tree. All daemons are killed on exit anyway. */
+  sweep({ tag }: ProcessTree): void {
+    this.#shell.stdin.write(`sweep ${tag}\n`);
+  }
+
+  /** Asynchronously updates the process trees. */
+  list(): void {
+    if (!this.#isListing) this.#shell.stdin.write("list\n");
+    this.#isListing = true;
+  }
+
+  /** Resolves when all processes are killed and the folder is removed. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#shell.stdin.end();
+    await this.#exited;
+  }
+
+  #update(table: ProcessTable): void {
+    const owners = new Map<number, ProcessTree>();
+    for (const [rootGroup, tree] of this.#trees) {
+      for (const group of tree.groups) owners.set(group, tree);
+      tree.groups.clear();
+      tree.groups.add(rootGroup);
+      tree.residentBytes = 0;
+    }
+    for (const row of table.values()) {
+      let tree: ProcessTree | undefined;
+      // A table read while processes were starting and exiting might contain cycles.
+      for (
+        let ancestor = row, steps = 0;
+        ancestor !== undefined && steps < table.size && !tree;
+        steps++
+      ) {
+        tree = owners.get(ancestor.group);
+        ancestor = table.get(ancestor.parent)!;
+      }
+      if (tree === undefined) continue;
+      tree.groups.add(row.group);
+      tree.residentBytes += row.residentBytes;
+    }
+    this.#sendGroups();
+  }
+
+  #sendGroups(): void {
+    const groups = [...this.#trees.values()].flatMap(({ groups }) => [...groups]);
+    // For `kill`, 0 and 1 would mean the reaper's own group and all processes.
+    const line = `groups ${groups.filter((group) => group > 1).join(" ")}\n`;
+    if (this.#shell.stdin.writable) this.#shell.stdin.write(line);
+  }
+}

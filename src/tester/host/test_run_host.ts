@@ -1,0 +1,189 @@
+/** Executes a test run with real processes, in real time. */
+
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import type { Millis } from "../../base/process.ts";
+import type { TranscriptData } from "../history/run_history.ts";
+import { type Phase, TestRun, type TestRunSettings } from "../protocol/test_run.ts";
+import type { NodeError, RunRecord } from "../protocol/run_record.ts";
+import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
+import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
+import { Reaper } from "./reaper.ts";
+
+export type { Phase, Program, TestRunSettings, TranscriptListener };
+export type { Finding, Flight, RunRecord, StderrLine } from "../history/run_history.ts";
+
+/** Controls and observes a test run. */
+export interface RunHooks {
+  /** Ends the run early. */
+  readonly stop: AbortSignal;
+  /** Whether messages and stderr are kept. */
+  readonly isTranscribed: boolean;
+  /**
+   * Creates a listener for messages and stderr as they occur. `headTime` converts their times to the
+   * run's own, and returns null before the load phase.
+   */
+  readonly listen?: ((timeOf: (at: Millis) => Millis | null) => TranscriptListener) | undefined;
+  /** Called four times a second. */
+  readonly onProgress?: ((phase: Phase, record: RunRecord) => void) | undefined;
+}
+
+/** A finished test run. */
+export interface RunResult {
+  readonly record: RunRecord;
+  readonly transcript: TranscriptData;
+  readonly stderrExcerpt: StderrExcerpt | null;
+}
+
+/** How often memory use is checked. */
+const INSPECTION_MS = 250;
+
+/** Executes a test run, and leaves no process behind. Returns null if it was stopped. */
+export async function executeRun(
+  settings: TestRunSettings,
+  program: Program,
+  hooks: RunHooks,
+): Promise<RunResult | null> {
+  if (hooks.stop.aborted) return null;
+  return await new TestRunHost(settings, program, hooks).run();
+}
+
+/**
+ * Counts time from the start of a run, except while mpcomm itself is suspended or busy checking. No
+ * message moves then, so that time must not count against the program.
+ */
+class RunClock {
+  #origin = performance.now();
+  #lastRead: Millis = 0;
+
+  /** Must be called at least once per inspection. */
+  now(): Millis {
+    const gapMs = performance.now() - this.#origin - this.#lastRead;
+    const countedMs = Math.min(gapMs, 2 * INSPECTION_MS);
+    this.#origin += gapMs - countedMs;
+    return this.#lastRead += countedMs;
+  }
+
+  /** Runs `work` with the clock paused. */
+  whilePaused<T>(work: () => T): T {
+    const start = performance.now();
+    const result = work();
+    this.#origin += performance.now() - start;
+    return result;
+  }
+}
+
+class TestRunHost {
+  readonly #program: Program;
+  readonly #hooks: RunHooks;
+  readonly #clock = new RunClock();
+  readonly #testRun: TestRun;
+  readonly #transcript: Transcript;
+  readonly #reaper = new Reaper(() => this.#inspect());
+  readonly #timer = new WakeUpTimer(() => this.#step());
+  /** The current process of each node, and all processes that were ever started. */
+  readonly #nodes: NodeProcess[] = [];
+  readonly #all: NodeProcess[] = [];
+  /** The processes that have buffered input. */
+  #unflushed: NodeProcess[] = [];
+  readonly #finished = Promise.withResolvers<void>();
+
+  constructor(settings: TestRunSettings, program: Program, hooks: RunHooks) {
+    this.#program = program;
+    this.#hooks = hooks;
+    const timeOf = (at: Millis) =>
+      this.#testRun.loadStartedAt === null ? null : at - this.#testRun.loadStartedAt;
+    this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(timeOf) ?? null);
+    const interimVerdict = (record: RunRecord) =>
+      this.#clock.whilePaused(() => settings.interimVerdict(record));
+    this.#testRun = new TestRun({ ...settings, interimVerdict }, {
+      observe: this.#transcript.observe,
+      write: (node, line) => {
+        const process = this.#nodes[node]!;
+        if (process.write(line)) this.#unflushed.push(process);
+      },
+      control: (node, action) => {
+        if (action === "start") this.#start(node);
+        else if (action === "kill") this.#nodes[node]!.crash();
+        else this.#nodes[node]!.setStopped(action === "stop");
+      },
+    });
+  }
+
+  async run(): Promise<RunResult | null> {
+    const { stop } = this.#hooks;
+    const onAbort = () => this.#finished.resolve();
+    const inspections = setInterval(() => {
+      this.#clock.now(); // Otherwise the clock would mistake an idle run for a stall.
+      this.#reaper.list();
+    }, INSPECTION_MS);
+    stop.addEventListener("abort", onAbort);
+    let record: RunRecord | null = null;
+    try {
+      this.#testRun.start();
+      this.#step();
+      await this.#finished.promise;
+      if (this.#testRun.isOver) record = await this.#diagnose(this.#testRun.record);
+    } finally {
+      this.#testRun.end(null, this.#now());
+      stop.removeEventListener("abort", onAbort);
+      clearInterval(inspections);
+      this.#timer.stop();
+      for (const process of this.#all) process.kill();
+      await this.#reaper[Symbol.asyncDispose]();
+      await Promise.all(this.#all.map((process) => process.close()));
+    }
+    this.#transcript.close(this.#now());
+    return record && {
+      record,
+      transcript: this.#transcript.since(this.#testRun.loadStartedAt ?? 0),
+      stderrExcerpt: this.#transcript.stderrExcerpt(record.nodeError?.node ?? null),
+    };
+  }
+
+  #now(): Millis {
+    return this.#clock.now();
+  }
+
+  #start(node: number): void {
+    const process = new NodeProcess(node, this.#program, this.#reaper, this.#listener);
+    this.#all.push(this.#nodes[node] = process);
+  }
+
+  readonly #listener: NodeListener = {
+    onMessages: (node, messages) => {
+      const now = this.#now();
+      for (const message of messages) this.#testRun.handleMessage(node, message, now);
+      this.#step();
+    },
+    onStderr: (node, bytes) => this.#transcript.addStderr(node, bytes, this.#now()),
+    onNodeError: (nodeError: NodeError) => {
+      this.#testRun.end(nodeError, this.#now());
+      this.#finished.resolve();
+    },
+    onFailure: (error) => this.#finished.reject(error),
+  };
+
+  /** Runs the work that is due, then flushes the output with one write for each node. */
+  #step(): void {
+    this.#testRun.tick(this.#now());
+    const unflushed = this.#unflushed;
+    this.#unflushed = [];
+    if (this.#testRun.isOver) return this.#finished.resolve();
+    for (const process of unflushed) process.flush();
+    this.#timer.set(this.#testRun.deadline, this.#now());
+  }
+
+  #inspect(): void {
+    this.#step(); // Advance the record's time, even if nothing happens.
+    if (this.#testRun.isOver) return;
+    for (const process of this.#nodes) process.inspect(this.#now());
+    this.#hooks.onProgress?.(this.#testRun.phase, this.#testRun.record);
+  }
+
+  async #diagnose(record: RunRecord): Promise<RunRecord> {
+    const { nodeError } = record;
+    if (nodeError?.kind !== "silence") return record;
+    const explanation = await this.#nodes[nodeError.node]!.explainSilence(nodeError);
+    return { ...record, nodeError: { ...nodeError, ...explanation } };
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Records a test run's messages and its nodes' stderr, each up to a limit. The tail of each node's
+ * stderr is always kept.
+ */
+
+import { Buffer } from "node:buffer";
+import { truncate } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import type { StderrLine, TranscriptData } from "../history/run_history.ts";
+import type { Flight } from "../protocol/run_record.ts";
+import { LineSplitter } from "../wire/node_lines.ts";
+
+/** Receives entries as they occur. Times are on the host's clock. */
+export interface TranscriptListener {
+  onFlight(flight: Flight): void;
+  onStderrLine(entry: StderrLine): void;
+}
+
+const FLIGHTS_MAX = 300_000;
+const FLIGHT_CHARACTERS_MAX = 2 ** 27;
+/** Limits for each node. */
+const STDERR_BYTES_MAX = 4 * 2 ** 20;
+const STDERR_LINES_MAX = 50_000;
+const STDERR_LINE_LENGTH_MAX = 2000;
+
+/** How much of the end of stderr is kept. */
+const TAIL_BYTES = 4096;
+
+/** How Python, Java, Go, Rust and Ruby start the report of an uncaught exception. */
+const EXCEPTIONS = [
+  "Traceback (most recent",
+  "Exception in thread",
+  "panic: ",
+  "panicked at",
+  "terminated with exception",
+];
+
+/** Lines of a node's stderr that may explain a failure. */
+export interface StderrExcerpt {
+  readonly node: number;
+  /** Whether the lines are the first exception, rather than the tail. */
+  readonly isException: boolean;
+  readonly lines: readonly string[];
+}
+
+const EXCERPT_LINES_MAX = 14;
+
+interface Stderr {
+  readonly decoder: TextDecoder;
+  readonly lines: LineSplitter;
+  bytes: number;
+  tail: Uint8Array;
+}
+
+export class Transcript {
+  /** Receives each message; null if messages are neither kept nor traced. */
+  readonly observe: ((flight: Flight) => void) | null;
+  readonly #isKept: boolean;
+  readonly #listener: TranscriptListener | null;
+  readonly #flights: Flight[] = [];
+  readonly #stderrLines: StderrLine[] = [];
+  readonly #stderrs = new Map<number, Stderr>();
+  /** The first exception of any node, with the output that followed it. */
+  #exception: { readonly node: number; text: string } | null = null;
+  #characters = 0;
+  #isComplete = true;
+
+  constructor(isKept: boolean, listener: TranscriptListener | null) {
+    this.#isKept = isKept;
+    this.#listener = listener;
+    this.observe = isKept || listener !== null ? (flight) => this.#addFlight(flight) : null;
+  }
+
+  addStderr(node: number, bytes: Buffer, at: Millis): void {
+    const stderr = this.#stderrs.getOrInsertComputed(node, () => (
+      { decoder: new TextDecoder(), lines: new LineSplitter(), bytes: 0, tail: new Uint8Array() }
+    ));
+    stderr.tail = appendTail(stderr.tail, bytes);
+    this.#scanForException(node, bytes);
+    if (this.observe === null) return;
+    const hasRoom = (stderr.bytes += bytes.length) <= STDERR_BYTES_MAX &&
+      stderr.lines.lines < STDERR_LINES_MAX;
+    this.#isComplete &&= hasRoom;
+    if (!hasRoom && this.#listener === null) return;
+    stderr.lines.push(stderr.decoder.decode(bytes, { stream: true }), (line) => {
+      const entry = { node, at, text: truncate(line.trimEnd(), STDERR_LINE_LENGTH_MAX) };
+      this.#listener?.onStderrLine(entry);
+      if (this.#isKept && hasRoom) this.#stderrLines.push(entry);
+      return true;
+    });
+    stderr.lines.rest = stderr.lines.rest.slice(0, 2 * STDERR_LINE_LENGTH_MAX);
+  }
+
+  /** Flushes unterminated lines. */
+  close(at: Millis): void {
+    for (const [node, { lines }] of this.#stderrs) {
+      if (lines.rest !== "") this.addStderr(node, Buffer.from("\n"), at);
+    }
+  }
+
+  /**
+   * Returns the stderr tail of the failed node or, if no node failed, the first exception of any.
+   * Returns null if there is nothing to show.
+   */
+  stderrExcerpt(failedNode: number | null): StderrExcerpt | null {
+    const exception = this.#exception;
+    if (failedNode === null) {
+      const lines = nonEmptyLines(exception?.text ?? "").slice(0, EXCERPT_LINES_MAX);
+      return exception && { node: exception.node, isException: true, lines };
+    }
+    const lines = nonEmptyLines(new TextDecoder().decode(this.#stderrs.get(failedNode)?.tail));
+    if (lines.length === 0) return null;
+    return { node: failedNode, isException: false, lines: lines.slice(-EXCERPT_LINES_MAX) };
+  }
+
+  /** Returns everything that was kept, with times relative to `origin` on the host's clock. */
+  since(origin: Millis): TranscriptData {
+    return {
+      flights: this.#flights.map((flight) => (
+        { ...flight, sentAt: flight.sentAt - origin, endedAt: flight.endedAt - origin }
+      )),
+      stderrLines: this.#stderrLines.map((entry) => ({ ...entry, at: entry.at - origin })),
+      isComplete: this.#isComplete,
+    };
+  }
+
+  #scanForException(node: number, bytes: Buffer): void {
+    if (this.#exception === null) {
+      const start = Math.min(
+        ...EXCEPTIONS.map((marker) => bytes.indexOf(marker)).filter((at) => at >= 0),
+      );
+      if (start === Infinity) return;
+      this.#exception = { node, text: "" };
+      bytes = bytes.subarray(bytes.lastIndexOf(0x0a, start) + 1);
+    }
+    const { text } = this.#exception;
+    if (this.#exception.node !== node || text.length >= TAIL_BYTES) return;
+    this.#exception.text += bytes.toString("utf8", 0, TAIL_BYTES);
+  }
+
+  #addFlight(flight: Flight): void {
+    this.#listener?.onFlight(flight);
+    if (!this.#isKept) return;
+    this.#characters += flight.length;
+    const hasRoom = this.#flights.length < FLIGHTS_MAX && this.#characters <= FLIGHT_CHARACTERS_MAX;
+    if (hasRoom) this.#flights.push(flight);
+    else this.#isComplete = false;
+  }
+}
+
+function nonEmptyLines(text: string): string[] {
+  return text.split("\n").map((line) => line.trimEnd()).filter(Boolean);
+}
+
+/** Returns the last `TAIL_BYTES` of the concatenation of two arrays. */
+function appendTail(before: Uint8Array, bytes: Uint8Array): Uint8Array {
+  const last = bytes.subarray(Math.max(0, bytes.length - TAIL_BYTES));
+  const kept = before.subarray(Math.max(0, before.length + last.length - TAIL_BYTES));
+  const tail = new Uint8Array(kept.length + last.length);
+  tail.set(kept);
+  tail.set(last, kept.length);
+  return tail;
+}

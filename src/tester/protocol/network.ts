@@ -1,0 +1,171 @@
+/**
+ * The emulated network between the nodes of a test run, and between them and the services.
+ *
+ * Only messages between nodes are lost, duplicated or cut off. Messages to and from a service are
+ * merely delayed, because programs rely on services as they would on a disk.
+ */
+
+import { DueQueue } from "../../base/due_queue.ts";
+import { type PlannedCut, separates } from "../../base/fault_plan.ts";
+import { truncate } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Message } from "./messages.ts";
+import type { Fate, Traffic } from "./run_record.ts";
+
+/** One direction between two nodes. */
+export interface Link {
+  /** The delay without faults. */
+  readonly delayMs: Millis;
+  /** Returns the delay of each arriving copy of the next message: none, one or two. */
+  next(): readonly Millis[];
+}
+
+/** A copy of a message in flight. Nodes are numbered first, then services. */
+export interface Packet {
+  readonly from: number;
+  readonly to: number;
+  readonly message: Message;
+  readonly sentAt: Millis;
+  readonly sentRank: number;
+  readonly isDuplicate: boolean;
+}
+
+/** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
+export type PacketSink = (packet: Packet, fate: Fate, now: Millis) => void;
+
+/** The limit on data in flight, in characters. Each message counts `OVERHEAD` extra. */
+const IN_FLIGHT_MAX = 2 ** 28;
+const OVERHEAD = 512;
+
+/** The maximum number of message types that are counted separately. */
+const TYPES_MAX = 40;
+const TYPE_LENGTH_MAX = 40;
+
+/** Lateness is counted up to a second, in tenths of a millisecond. */
+const LATENESS_STEPS = 10_000;
+
+const NO_DELAY: readonly Millis[] = [0];
+
+/** Delays, drops and duplicates messages. */
+export class Network {
+  readonly traffic: Traffic = {
+    messages: 0,
+    characters: 0,
+    lost: 0,
+    cut: 0,
+    duplicated: 0,
+    types: new Map(),
+    lateness: new Uint32Array(LATENESS_STEPS + 1),
+  };
+  /** Whether links drop, duplicate and reorder messages. They always delay them. */
+  isFaulty = false;
+  readonly #nodes: number;
+  readonly #linkOf: (from: number, to: number) => Link;
+  readonly #links = new Map<number, Link>();
+  readonly #sink: PacketSink;
+  readonly #queue = new DueQueue<Packet>();
+  /** The end time of each cut, kept while a message sent before then may still be in flight. */
+  readonly #cuts = new Map<PlannedCut, Millis>();
+  #longestMs = 0;
+  #inFlight = 0;
+
+  /** @param linkOf Called once for each pair that is used. */
+  constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink) {
+    this.#nodes = nodes;
+    this.#linkOf = linkOf;
+    this.#sink = sink;
+  }
+
+  /** When the next message arrives. */
+  get deadline(): Millis {
+    return this.#queue.nextDue;
+  }
+
+  /** Whether the data in flight exceeds the limit. */
+  get isFlooded(): boolean {
+    return this.#inFlight > IN_FLIGHT_MAX;
+  }
+
+  /** Starts a partition. */
+  cut(cut: PlannedCut): void {
+    this.#cuts.set(cut, Infinity);
+  }
+
+  /** Ends a partition. */
+  heal(cut: PlannedCut, now: Millis): void {
+    for (const [old, endedAt] of this.#cuts) {
+      if (endedAt + this.#longestMs < now) this.#cuts.delete(old);
+    }
+    this.#cuts.set(cut, now);
+  }
+
+  /** Sends a packet. One without delay arrives at the next `tick`. */
+  send(packet: Packet): void {
+    const { from, to, message, sentAt: now } = packet;
+    this.#count(message);
+    // Draw the delays first, so that a cut doesn't change the fates of later messages.
+    const delays = this.#delays(from, to);
+    if (this.#isCut(packet)) return this.#drop(packet, "cut", now);
+    if (delays.length === 0) return this.#drop(packet, "lost", now);
+    this.#enqueue(packet, now + Math.min(...delays));
+    if (delays.length === 1) return;
+    this.traffic.duplicated++;
+    this.#enqueue({ ...packet, isDuplicate: true }, now + Math.max(...delays));
+  }
+
+  /** Delivers the packets that are due. */
+  tick(now: Millis): void {
+    for (let due = this.deadline; due <= now; due = this.deadline) {
+      const packet = this.#dequeue();
+      this.traffic.lateness[Math.min(Math.floor(10 * (now - due)), LATENESS_STEPS)]!++;
+      if (this.#isCut(packet)) this.#drop(packet, "cut", now);
+      else this.#sink(packet, "arrived", now);
+    }
+  }
+
+  /** Discards the packets that are still in flight. */
+  close(now: Millis): void {
+    while (this.#queue.size > 0) this.#sink(this.#dequeue(), "underway", now);
+  }
+
+  #delays(from: number, to: number): readonly Millis[] {
+    if (from === to) return NO_DELAY;
+    const pair = from * 2 ** 10 + to;
+    let link = this.#links.get(pair);
+    if (link === undefined) this.#links.set(pair, link = this.#linkOf(from, to));
+    return this.isFaulty && Math.max(from, to) < this.#nodes ? link.next() : [link.delayMs];
+  }
+
+  #isCut({ from, to, sentAt }: Packet): boolean {
+    for (const [cut, endedAt] of this.#cuts) {
+      if (sentAt < endedAt && separates(cut, from, to)) return true;
+    }
+    return false;
+  }
+
+  #enqueue(packet: Packet, due: Millis): void {
+    this.#inFlight += packet.message.line.length + OVERHEAD;
+    this.#longestMs = Math.max(this.#longestMs, due - packet.sentAt);
+    this.#queue.push(due, packet);
+  }
+
+  #dequeue(): Packet {
+    const packet = this.#queue.pop()!;
+    this.#inFlight -= packet.message.line.length + OVERHEAD;
+    return packet;
+  }
+
+  #drop(packet: Packet, fate: "lost" | "cut", now: Millis): void {
+    this.traffic[fate]++;
+    this.#sink(packet, fate, now);
+  }
+
+  #count({ line, body: { type } }: Message): void {
+    const { traffic, traffic: { types } } = this;
+    traffic.messages++;
+    traffic.characters += line.length;
+    const typeName = typeof type === "string" ? truncate(type, TYPE_LENGTH_MAX) : "(no type)";
+    const name = types.size < TYPES_MAX || types.has(typeName) ? typeName : "(others)";
+    types.set(name, (types.get(name) ?? 0) + 1);
+  }
+}

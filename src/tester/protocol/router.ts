@@ -1,0 +1,179 @@
+/**
+ * Routes the messages of a test run to nodes, services and clients. Times are on the host's clock.
+ */
+
+import { briefJson } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import type { Diagnostic } from "./answers.ts";
+import { APPLICATION, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
+import { type Link, Network, type Packet } from "./network.ts";
+import { createServices, type Service } from "./services.ts";
+import type { Fate, Flight } from "./run_record.ts";
+
+export interface RouterOutbox {
+  /** Writes a line to a node. The line has no newline yet. */
+  write(node: number, line: string): void;
+  /** Called for each message when it arrives or is dropped; null if messages aren't recorded. */
+  readonly observe: ((flight: Flight) => void) | null;
+}
+
+export interface RouterContext {
+  readonly nodes: number;
+  /** For the services. */
+  readonly random: Random;
+  readonly outbox: RouterOutbox;
+  linkOf(from: number, to: number): Link;
+  isClient(name: string): boolean;
+  /** Receives a node's message to a client or to the application. */
+  onClientMessage(node: number, message: Message): void;
+}
+
+/** How many messages may be held for a node that is starting. */
+const HELD_MAX = 10_000;
+
+export class Router {
+  readonly network: Network;
+  /** The nodes that currently have no process. */
+  readonly dead = new Set<number>();
+  /**
+   * The messages held for nodes that aren't set up yet. A program with a thread for each message
+   * would otherwise answer a peer before it has learned its own name.
+   */
+  readonly #held = new Map<number, Packet[]>();
+  readonly #context: RouterContext;
+  /** The names of the nodes, followed by those of the services. */
+  readonly #names: readonly string[];
+  readonly #numbers: ReadonlyMap<string, number>;
+  readonly #services: readonly Service[];
+  #nextId = 0;
+  #nextRank = 0;
+
+  constructor(context: RouterContext) {
+    const { nodes, linkOf, random } = context;
+    const services = createServices(random);
+    this.network = new Network(nodes, linkOf, this.#arrive);
+    this.#context = context;
+    this.#names = [...Array.from({ length: nodes }, (_, node) => nodeName(node)), ...SERVICES];
+    this.#numbers = new Map(this.#names.map((name, number) => [name, number]));
+    this.#services = SERVICES.map((name) => services[name]);
+  }
+
+  /** Returns a diagnostic if a message's source or destination doesn't exist. */
+  validateAddresses({ src, dest, body }: Message): Diagnostic | null {
+    const { isClient } = this.#context;
+    if (!this.#numbers.has(src) && !isClient(src)) {
+      return {
+        sentence: `sent ${briefJson(body)} with "src": ${briefJson(src)}`,
+        advice: `"src" is the node's own name: keep the "node_id" that came with init`,
+      };
+    }
+    if (this.#numbers.has(dest) || isClient(dest) || dest === APPLICATION) return null;
+    return {
+      sentence: `sent ${briefJson(body)} to ${briefJson(dest)}, which is not a known name`,
+      advice: `"dest" is one of the "node_ids" that came with init, the "src" of a request, ` +
+        `${APPLICATION} for a delivery, or a service: ${SERVICES.join(", ")}`,
+    };
+  }
+
+  /** Records that a node's process has started or died. */
+  setAlive(node: number, isAlive: boolean, now: Millis): void {
+    this.dead[isAlive ? "delete" : "add"](node);
+    if (isAlive) this.#held.set(node, []);
+    else this.releaseHeld(node, now);
+  }
+
+  /** Writes a client's request to its node. */
+  sendRequest(client: string, node: number, body: Body, now: Millis): void {
+    const dest = this.#names[node]!;
+    const line = JSON.stringify({ id: this.#nextId++, src: client, dest, body });
+    this.#context.outbox.write(node, line);
+    this.#observeLocal(client, { dest, body, line }, now);
+  }
+
+  /** Routes a node's message. */
+  send(node: number, message: Message, now: Millis): void {
+    const to = this.#numbers.get(message.dest);
+    if (to === undefined) return this.#sendToClient(node, message, now);
+    // The node may need an answer to finish its set-up.
+    if (this.#held.size > 0) this.releaseHeld(node, now);
+    this.#transmit(node, to, message, now);
+  }
+
+  /** Releases the messages held for a node. */
+  releaseHeld(node: number, now: Millis): void {
+    const packets = this.#held.get(node) ?? [];
+    this.#held.delete(node);
+    for (const packet of packets) this.#arrive(packet, "arrived", now);
+  }
+
+  #transmit(from: number, to: number, message: Message, sentAt: Millis): void {
+    this.network.send({
+      from,
+      to,
+      message,
+      sentAt,
+      sentRank: this.#nextRank++,
+      isDuplicate: false,
+    });
+  }
+
+  #sendToClient(node: number, message: Message, now: Millis): void {
+    this.#observeLocal(this.#names[node]!, message, now);
+    this.#context.onClientMessage(node, message);
+  }
+
+  #observeLocal(from: string, message: Omit<Message, "src" | "hasId">, now: Millis): void {
+    this.#context.outbox.observe?.({
+      from,
+      to: message.dest,
+      body: message.body,
+      length: message.line.length,
+      sentAt: now,
+      endedAt: now,
+      sentRank: this.#nextRank,
+      endedRank: this.#nextRank++,
+      fate: "arrived",
+      isDuplicate: false,
+    });
+  }
+
+  readonly #arrive = (packet: Packet, networkFate: Fate, now: Millis): void => {
+    const { from, to, message, sentAt, sentRank, isDuplicate } = packet;
+    const held = networkFate === "arrived" ? this.#held.get(to) : undefined;
+    if (held !== undefined && held.length < HELD_MAX) return void held.push(packet);
+    const isUnreachable = held !== undefined || this.dead.has(to);
+    const fate = networkFate === "arrived" && isUnreachable ? "unheard" : networkFate;
+    this.#context.outbox.observe?.({
+      from: this.#names[from]!,
+      to: this.#names[to]!,
+      body: message.body,
+      length: message.line.length,
+      sentAt,
+      endedAt: now,
+      fate,
+      isDuplicate,
+      sentRank,
+      endedRank: this.#nextRank++,
+    });
+    if (fate !== "arrived") return;
+    if (to >= this.#context.nodes) return this.#serve(packet, now);
+    if (message.dest !== this.#names[to]) return this.#sendToClient(to, message, now);
+    // Maelstrom gives each message an id, and some programs require one.
+    const { line, hasId } = message;
+    this.#context.outbox.write(to, hasId ? line : `{"id":${this.#nextId++},${line.slice(1)}`);
+  };
+
+  /**
+   * The answer returns along the request's route, and continues to its `src` if that is a client.
+   */
+  #serve({ from, to, message: request }: Packet, now: Millis): void {
+    const { nodes, isClient } = this.#context;
+    const src = this.#names[to]!;
+    const dest = isClient(request.src) ? request.src : this.#names[from]!;
+    const answer = this.#services[to - nodes]!(request.body, dest);
+    const body = { ...answer, in_reply_to: request.body.msg_id ?? null };
+    const line = JSON.stringify({ src, dest, body });
+    this.#transmit(to, from, { src, dest, body, line, hasId: false }, now);
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * The history that a test run records. Times are in milliseconds since the start of the load phase,
+ * unless stated otherwise.
+ */
+
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Body } from "./messages.ts";
+
+/**
+ * `ok`: answered, possibly with an error that is a valid result, such as a missing key. `failed`:
+ * definitely had no effect. `unknown`: may have had an effect, or may have one later.
+ */
+export type RequestOutcome = "ok" | "failed" | "unknown";
+
+/** A client's request and its answer. */
+export interface Request {
+  readonly client: string;
+  readonly node: number;
+  /** The `msg_id`, which isn't part of `body`. */
+  readonly id: number;
+  readonly body: Body & { readonly type: string };
+  readonly requestedAt: Millis;
+  /** Whether the request was sent after the faults had ended, to read the converged state. */
+  readonly isFinal: boolean;
+  /** The total number of deliveries, by all nodes, before the request was sent. */
+  readonly deliveriesBefore: number;
+  outcome: RequestOutcome;
+  answer: Body | null;
+  /** Infinity if and only if there is no answer. */
+  answeredAt: Millis;
+}
+
+/** A delivery that a node reported. */
+export interface Delivery {
+  readonly node: number;
+  readonly message: unknown;
+  readonly at: Millis;
+}
+
+/**
+ * `cut`: dropped by a partition. `unheard`: the receiver was dead. `underway`: the run ended first.
+ */
+export type Fate = "arrived" | "lost" | "cut" | "unheard" | "underway";
+
+/** The journey of one copy of a message. Times are on the host's clock. */
+export interface Flight {
+  /** The node that printed the message, regardless of its `src`. */
+  readonly from: string;
+  readonly to: string;
+  readonly body: Body;
+  /** The length of its line, in characters. */
+  readonly length: number;
+  readonly sentAt: Millis;
+  readonly endedAt: Millis;
+  /** Sequence numbers that order the two events among others with the same time. */
+  readonly sentRank: number;
+  readonly endedRank: number;
+  readonly fate: Fate;
+  /** Whether the network created this copy. */
+  readonly isDuplicate: boolean;
+}
+
+/** Statistics of the messages between nodes and services. */
+export interface Traffic {
+  messages: number;
+  /** The total length of their lines. */
+  characters: number;
+  lost: number;
+  cut: number;
+  duplicated: number;
+  /** The number of messages of each type. */
+  readonly types: Map<string, number>;
+  /**
+   * A histogram of how late messages were handed over, in tenths of a millisecond. The last bucket
+   * counts all later ones.
+   */
+  readonly lateness: Uint32Array;
+}
+
+/** An error of a node that ends the test run. */
+export interface NodeError {
+  /**
+   * `output`: it printed something invalid. `silence`: it didn't answer. `end`: it exited.
+   * `excess`: it exceeded a resource limit.
+   */
+  readonly kind: "output" | "silence" | "end" | "excess";
+  readonly node: number;
+  /** Sentences without a full stop: what happened, and what to do about it. */
+  readonly sentence: string;
+  readonly advice: string;
+}
+
+/** Everything that the checkers need about a test run. */
+export interface RunRecord {
+  readonly nodes: number;
+  /** In the order in which they were sent. */
+  readonly requests: readonly Request[];
+  /** In the order in which they were reported. */
+  readonly deliveries: readonly Delivery[];
+  readonly traffic: Traffic;
+  /** The planned faults. The run may have ended before some of them. */
+  readonly plan: FaultPlan;
+  /** When requests and faults ended, or were due to end. */
+  readonly healedAt: Millis;
+  readonly endedAt: Millis;
+  /** How many requests weren't sent because all clients of their node were busy. */
+  readonly skipped: number;
+  /** Whether requests ended early because the answers reached their size limit. */
+  readonly isFull: boolean;
+  readonly nodeError: NodeError | null;
+}

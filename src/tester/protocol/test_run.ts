@@ -1,0 +1,366 @@
+/**
+ * A test run: the whole environment of the copies of a user's program. It acts as their network,
+ * clients and services, and decides when they crash.
+ *
+ * A host calls `start` once, `handleMessage` for each line that a node prints, and `tick` after
+ * that and at the `deadline`, until `isOver`. Effects leave through a {@linkcode TestRunOutbox}.
+ *
+ * | phase | what happens | until |
+ * |---|---|---|
+ * | `start` | nodes receive `init` | all have answered |
+ * | `load` | requests and faults; times count from here | the time is over |
+ * | `drain` | the network has healed | clients have their answers, or time out |
+ * | `settle` | the nodes' state is polled | the verdict can't improve |
+ */
+
+import { DueQueue } from "../../base/due_queue.ts";
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import { briefJson, canonicalJson } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
+import type { Diagnostic } from "./answers.ts";
+import { Clients } from "./clients.ts";
+import { APPLICATION, type Message, nodeName } from "./messages.ts";
+import type { Link } from "./network.ts";
+import { type NodeAction, NodeLifecycle, type SetUpTimeout } from "./node_lifecycle.ts";
+import { Router, type RouterOutbox } from "./router.ts";
+import { ConvergencePoller, type InterimVerdict } from "./convergence.ts";
+import type { Delivery, NodeError, RunRecord } from "./run_record.ts";
+import type { ClientOperation, Workload } from "./workloads/workload.ts";
+import { createWorkload, type WorkloadSettings } from "./workloads/workloads.ts";
+
+export interface TestRunSettings extends WorkloadSettings {
+  readonly seed: number;
+  /** At least one for each node. */
+  readonly clients: number;
+  /** Operations per second over all clients, at random times. */
+  readonly rate: number;
+  /** The length of the load phase. All planned faults are over by then. */
+  readonly timeMs: Millis;
+  readonly plan: FaultPlan;
+  /** How long an answer may take. `init` gets longer, because programs take time to start. */
+  readonly timeoutMs: Millis;
+  /** How long nodes may still differ after the faults have ended. */
+  readonly settleMs: Millis;
+  /** Whether unanswered requests count against the program, which makes them worth waiting for. */
+  readonly awaitsAll: boolean;
+  /** The longest delay of a link. */
+  readonly delayMs: Millis;
+  /** Nodes are numbered first, then services. */
+  linkOf(from: number, to: number): Link;
+  /** Returns the verdict if the run ended now. */
+  interimVerdict(record: RunRecord): InterimVerdict;
+}
+
+/** The effects that a test run needs from its host. The host must not call back into the run. */
+export interface TestRunOutbox extends RouterOutbox {
+  /** Starts, kills, pauses or resumes a node's process. */
+  control(node: number, action: NodeAction): void;
+}
+
+export type Phase = "start" | "load" | "drain" | "settle" | "over";
+
+/** Random stream ids. */
+const Stream = { arrivals: 0, operations: 1, services: 2 } as const;
+
+/** A client times out after this long plus `CLIENT_TIMEOUT_DELAYS` link delays. */
+const CLIENT_TIMEOUT_MS = 1000;
+const CLIENT_TIMEOUT_DELAYS = 10;
+
+/** Clients stop sending requests once the stored answers reach this many characters. */
+const ANSWERS_MAX = 2 ** 28;
+/** How many unsolicited messages to clients are tolerated, beyond all answers and deliveries. */
+const UNSOLICITED_MAX = 100_000;
+/** No message that clients multicast is nearly this long. */
+const DELIVERED_LENGTH_MAX = 200;
+
+const NETWORK_FLOOD: Diagnostic = {
+  sentence: "floods the network: hundreds of thousands of messages, or 256 MiB, are in flight",
+  advice: "Forward a message only when it is new, and wait before retransmitting it",
+};
+
+export class TestRun {
+  readonly #settings: TestRunSettings;
+  readonly #workload: Workload;
+  readonly #router: Router;
+  readonly #clients: Clients;
+  readonly #nodes: NodeLifecycle;
+  readonly #deliveries: Delivery[] = [];
+  readonly #arrivals: Random;
+  /** The planned faults, and the end of the load phase. */
+  readonly #schedule = new DueQueue<() => void>();
+  #phase: Phase = "start";
+  /**
+   * The start of the load phase, on the host's clock. All other times are relative to it or, before
+   * the load phase, to the start of the run.
+   */
+  #loadStartedAt: Millis | null = null;
+  #now: Millis = 0;
+  #nextOperationAt: Millis = Infinity;
+  /** Until when the drain phase waits for answers to requests that have already timed out. */
+  #drainEndsAt: Millis = Infinity;
+  #healedAt: Millis;
+  #poller: ConvergencePoller | null = null;
+  #answerCharacters = 0;
+  #unsolicited = 0;
+  #nodeError: NodeError | null = null;
+
+  constructor(settings: TestRunSettings, outbox: TestRunOutbox) {
+    const { nodes, seed, timeoutMs, linkOf } = settings;
+    this.#settings = settings;
+    this.#workload = createWorkload(settings, new Random([seed, Stream.operations]));
+    this.#arrivals = new Random([seed, Stream.arrivals]);
+    this.#router = new Router({
+      nodes,
+      linkOf,
+      outbox,
+      random: new Random([seed, Stream.services]),
+      isClient: (name) => this.#clients.has(name),
+      onClientMessage: (node, message) => this.#handleClientMessage(node, message),
+    });
+    this.#clients = new Clients(nodes, settings.clients, {
+      workload: this.#workload,
+      deliveries: this.#deliveries,
+      send: (client, node, body) => this.#router.sendRequest(client, node, body, this.#hostNow),
+    });
+    this.#nodes = new NodeLifecycle({
+      nodes,
+      timeoutMs,
+      setUp: this.#workload.setUp,
+      router: this.#router,
+      clients: this.#clients,
+      control: (node, action) => outbox.control(node, action),
+      now: () => this.#now,
+      hostNow: () => this.#hostNow,
+    });
+    this.#healedAt = settings.timeMs;
+  }
+
+  get phase(): Phase {
+    return this.#phase;
+  }
+
+  get isOver(): boolean {
+    return this.#phase === "over";
+  }
+
+  /** When the load phase started, on the host's clock; null if it hasn't. */
+  get loadStartedAt(): Millis | null {
+    return this.#loadStartedAt;
+  }
+
+  /** When `tick` next has work to do, on the host's clock. */
+  get deadline(): Millis {
+    const nextDue = Math.min(
+      this.#schedule.nextDue,
+      this.#nextOperationAt,
+      this.#drainEndsAt,
+      this.#nodes.deadline,
+      this.#clients.deadline,
+      this.#poller?.deadline ?? Infinity,
+    );
+    return Math.min((this.#loadStartedAt ?? 0) + nextDue, this.#router.network.deadline);
+  }
+
+  /** The history so far. */
+  get record(): RunRecord {
+    const { nodes, plan } = this.#settings;
+    const { requests, skipped } = this.#clients;
+    return {
+      nodes,
+      plan,
+      requests,
+      skipped,
+      deliveries: this.#deliveries,
+      traffic: this.#router.network.traffic,
+      healedAt: this.#healedAt,
+      endedAt: this.#now,
+      isFull: this.#answerCharacters > ANSWERS_MAX,
+      nodeError: this.#nodeError,
+    };
+  }
+
+  /** Starts all nodes. The host's clock must read 0. */
+  start(): void {
+    for (const node of this.#nodes.all) this.#nodes.start(node);
+  }
+
+  /** Handles a message that a node printed. */
+  handleMessage(node: number, message: Message, hostNow: Millis): void {
+    if (this.isOver) return;
+    this.#setTime(hostNow);
+    const diagnostic = this.#router.validateAddresses(message);
+    if (diagnostic !== null) return this.#fail(node, "output", diagnostic);
+    this.#router.send(node, message, hostNow);
+    if (this.#router.network.isFlooded) this.#fail(node, "excess", NETWORK_FLOOD);
+  }
+
+  /** Runs the work that is due. */
+  tick(hostNow: Millis): void {
+    if (this.isOver) return;
+    this.#setTime(hostNow);
+    if (this.#phase === "start" && this.#nodes.areReady) this.#startLoad();
+    // Run these in time order even if the host is late, so that the seed determines what happens.
+    while (Math.min(this.#schedule.nextDue, this.#nextOperationAt) <= this.#now) {
+      if (this.#schedule.nextDue <= this.#nextOperationAt) this.#schedule.pop()!();
+      else this.#addOperation();
+    }
+    this.#router.network.tick(hostNow);
+    this.#clients.tick(this.#now);
+    const { timedOut } = this.#nodes;
+    if (timedOut !== null) this.#failOnTimeout(timedOut);
+    if (this.#phase === "drain") this.#drain();
+    if (this.#phase === "settle" && this.#poller!.tick(this.#now)) this.end(null, hostNow);
+  }
+
+  /** Ends the run, normally or because of a node error. */
+  end(nodeError: NodeError | null, hostNow: Millis): void {
+    if (this.isOver) return;
+    this.#setTime(hostNow);
+    this.#phase = "over";
+    this.#nodeError = nodeError;
+    this.#router.network.close(hostNow);
+  }
+
+  get #hostNow(): Millis {
+    return (this.#loadStartedAt ?? 0) + this.#now;
+  }
+
+  #setTime(hostNow: Millis): void {
+    this.#now = hostNow - (this.#loadStartedAt ?? 0);
+  }
+
+  #fail(node: number, kind: NodeError["kind"], { sentence, advice }: Diagnostic): void {
+    this.end({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice }, this.#hostNow);
+  }
+
+  #failOnTimeout({ node, type, waitedMs }: SetUpTimeout): void {
+    this.#fail(node, "silence", {
+      sentence: `didn't answer ${type} within ${waitedMs / 1000} s`,
+      advice:
+        `Print a line with "type": "${type}_ok" and "in_reply_to" for it, and flush stdout. ` +
+        "If it is only slow, allow more with --timeout",
+    });
+  }
+
+  /** Handles a node's message to a client or to the application. */
+  #handleClientMessage(node: number, message: Message): void {
+    const { dest, body, line } = message;
+    const isDelivery = dest === APPLICATION || body.type === "deliver";
+    if (isDelivery && this.#settings.workload === "multicast") {
+      return this.#handleDelivery(node, message);
+    }
+    const answered = this.#clients.handleAnswer(dest, body, this.#now);
+    if (answered === null) return this.#countUnsolicited(node, message);
+    if ("advice" in answered) return this.#fail(node, "output", answered);
+    this.#answerCharacters += line.length;
+    this.#nodes.handleAnswer(answered.node, answered.body.type);
+  }
+
+  #handleDelivery(node: number, message: Message): void {
+    const { body } = message;
+    const isMalformed = body.type !== "deliver" || body.message === undefined;
+    if (isMalformed || canonicalJson(body.message).length > DELIVERED_LENGTH_MAX) {
+      return this.#fail(node, "output", {
+        sentence: `reported a delivery with ${briefJson(body)}`,
+        advice: 'A delivery needs "type": "deliver", and "message" with the multicast message, ' +
+          "unchanged",
+      });
+    }
+    this.#deliveries.push({ node, message: body.message, at: this.#now });
+    this.#countUnsolicited(node, message);
+  }
+
+  #countUnsolicited(node: number, { dest, body }: Message): void {
+    const expected = this.#clients.requests.length * this.#settings.nodes;
+    if (++this.#unsolicited <= UNSOLICITED_MAX + expected) return;
+    this.#fail(node, "excess", {
+      sentence: `floods ${dest} with unsolicited messages, such as ${briefJson(body)}`,
+      advice: "Look for a loop that prints",
+    });
+  }
+
+  #startLoad(): void {
+    const { plan: { crashes, restarts, stops, cuts }, timeMs } = this.#settings;
+    const schedule = this.#schedule;
+    const nodes = this.#nodes;
+    const { network } = this.#router;
+    this.#phase = "load";
+    this.#loadStartedAt = this.#now;
+    this.#now = 0;
+    network.isFaulty = true;
+    for (const { process, fromMs, untilMs } of stops) {
+      schedule.push(fromMs, () => nodes.stop(process, 1));
+      schedule.push(untilMs, () => nodes.stop(process, -1));
+    }
+    for (const { process, atMs } of crashes) schedule.push(atMs, () => nodes.crash(process));
+    for (const { process, atMs } of restarts) schedule.push(atMs, () => nodes.start(process));
+    for (const cut of cuts) {
+      schedule.push(cut.fromMs, () => network.cut(cut));
+      schedule.push(cut.untilMs, () => network.heal(cut, this.#hostNow));
+    }
+    schedule.push(timeMs, () => this.#heal());
+    // Start the first operation immediately, so that even the shortest run has one.
+    if (this.#settings.rate > 0) this.#nextOperationAt = 0;
+  }
+
+  #addOperation(): void {
+    const { nodes, rate, timeoutMs, delayMs } = this.#settings;
+    const node = this.#arrivals.below(nodes);
+    const operation = this.#workload.draw();
+    this.#nextOperationAt += this.#arrivals.exponential(1000 / rate);
+    if (this.#answerCharacters > ANSWERS_MAX || !this.#nodes.isReady(node)) return;
+    const clientTimeoutMs = this.#workload.isSequential
+      ? Infinity
+      : Math.min(timeoutMs, CLIENT_TIMEOUT_MS + CLIENT_TIMEOUT_DELAYS * delayMs);
+    this.#clients.add(node, operation, clientTimeoutMs, this.#now);
+  }
+
+  #heal(): void {
+    this.#phase = "drain";
+    this.#nextOperationAt = Infinity;
+    this.#router.network.isFaulty = false;
+    this.#clients.dropBacklogs();
+    this.#startDrain();
+  }
+
+  #startDrain(): void {
+    this.#healedAt = this.#now;
+    this.#drainEndsAt = this.#now + this.#settings.timeoutMs;
+  }
+
+  #drain(): void {
+    // The faults aren't over until every restarted node is up.
+    if (!this.#nodes.areReady) return this.#startDrain();
+    const { awaitsAll, plan, timeoutMs } = this.#settings;
+    const isLate = this.#now >= this.#drainEndsAt;
+    if (!isLate && !this.#clients.areIdle) return;
+    const { ignored, hasOutstanding } = this.#clients;
+    if (!isLate && (ignored !== null || awaitsAll && hasOutstanding)) return;
+    this.#drainEndsAt = Infinity;
+    // If messages were lost, a correct program may still be waiting for them.
+    const { messages, lost, cut } = this.#router.network.traffic;
+    const isExcused = messages > 0 && lost + cut + plan.crashes.length > 0;
+    const { final } = this.#workload;
+    if (ignored !== null && !isExcused) {
+      this.#failOnTimeout({ node: ignored.node, type: ignored.body.type, waitedMs: timeoutMs });
+    } else if (final === undefined) this.end(null, this.#hostNow);
+    else this.#settle(final);
+  }
+
+  #settle(final: ClientOperation): void {
+    const { settleMs, delayMs, timeoutMs, interimVerdict } = this.#settings;
+    const live = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
+    this.#phase = "settle";
+    for (const node of live) this.#clients.abandon(node);
+    this.#poller = new ConvergencePoller({
+      endsAt: this.#healedAt + settleMs,
+      delayMs,
+      startRound: () =>
+        live.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
+      isQuiet: () => this.#router.network.deadline === Infinity,
+      hasAnswers: () => this.#clients.areIdle,
+      interimVerdict: () => interimVerdict(this.record),
+    }, this.#now);
+  }
+}

@@ -1,0 +1,123 @@
+/** The `kafka` workload: clients append to logs, and consume them like a consumer group. */
+
+import type { Random } from "../../../base/random.ts";
+import type { Body } from "../messages.ts";
+import { RotatingKeys } from "./rotating_keys.ts";
+import {
+  type ClientOperation,
+  integerField,
+  isListOf,
+  isMapOf,
+  type OperationSteps,
+  type RequestBody,
+  type Workload,
+} from "./workload.ts";
+
+const ACTIVE_KEYS = 4;
+const SENDS_PER_KEY = 32;
+
+/** How many logs each final poll asks for. */
+const FINAL_KEYS = 8;
+
+/** The next offset that a client polls, by key. */
+type Offsets = Map<string, number>;
+
+export function kafka(random: Random): Workload {
+  const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
+  const consumers = new Map<string, Offsets>();
+  const finalOffsets = new Map<number, Offsets>();
+  /** The logs that have been sent to. Programs may reject a whole poll that names any other. */
+  const usedKeys = new Set<string>();
+  let sent = 0;
+
+  function send(): ClientOperation {
+    const active = keys.draw();
+    active.written++;
+    const key = String(active.key);
+    const msg = sent++;
+    return function* () {
+      usedKeys.add(key);
+      yield { type: "send", key, msg };
+    };
+  }
+
+  /**
+   * Polls, and commits the offsets that it received. Occasionally the consumer restarts with other
+   * logs.
+   */
+  function consume(): ClientOperation {
+    const wanted = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
+    const isFresh = random.chance(1 / 4);
+    return function* (client) {
+      if (isFresh || !consumers.has(client)) {
+        const answer = yield { type: "list_committed_offsets", keys: wanted };
+        const committed = (answer?.offsets ?? {}) as Readonly<Record<string, number>>;
+        consumers.set(client, new Map(wanted.map((key) => [key, committed[key] ?? 0])));
+      }
+      const offsets = consumers.get(client)!;
+      const polled = yield* poll(offsets, [...offsets.keys()]);
+      if (polled.size > 0) yield { type: "commit_offsets", offsets: Object.fromEntries(polled) };
+    };
+  }
+
+  /** Reads all logs to their ends, continuing from the previous final read. */
+  function* final(_client: string, node: number): OperationSteps {
+    const offsets = finalOffsets.get(node) ?? new Map<string, number>();
+    finalOffsets.set(node, offsets);
+    const all = [...usedKeys];
+    for (let first = 0; first < all.length; first += FINAL_KEYS) {
+      // No log has more messages than were sent, so stop even if a node keeps returning more.
+      for (let polls = 0; polls <= FINAL_KEYS * SENDS_PER_KEY; polls++) {
+        const polled = yield* poll(offsets, all.slice(first, first + FINAL_KEYS));
+        if (polled === UNANSWERED) return;
+        if (polled.size === 0) break;
+      }
+    }
+  }
+
+  return {
+    fields: {
+      send: integerField("offset"),
+      poll: {
+        name: "msgs",
+        kind: 'an object with lists of offsets and messages, such as {"0": [[4, 17], [5, 20]]}',
+        isValid: (msgs) => isMapOf(msgs, (log) => isListOf(log, isEntry)),
+      },
+      list_committed_offsets: {
+        name: "offsets",
+        kind: 'an object with whole numbers, such as {"0": 5}',
+        isValid: (offsets) => isMapOf(offsets, Number.isSafeInteger),
+      },
+    },
+    draw: () => random.chance(1 / 2) ? send() : consume(),
+    final,
+  };
+}
+
+function isEntry(entry: unknown): boolean {
+  return Array.isArray(entry) && entry.length === 2 && Number.isSafeInteger(entry[0]);
+}
+
+const UNANSWERED: ReadonlyMap<string, number> = new Map();
+
+/**
+ * Polls some logs and advances their offsets. Returns the last offset of each log that had new
+ * messages.
+ */
+function* poll(
+  offsets: Offsets,
+  keys: readonly string[],
+): Generator<RequestBody, ReadonlyMap<string, number>, Body | null> {
+  const from = Object.fromEntries(keys.map((key) => [key, offsets.get(key) ?? 0]));
+  const answer = yield { type: "poll", offsets: from };
+  if (answer === null) return UNANSWERED;
+  const logs = (answer.msgs ?? {}) as Readonly<Record<string, readonly [number, unknown][] | null>>;
+  const polled = new Map<string, number>();
+  for (const key of keys) {
+    const last = logs[key]?.at(-1)?.[0];
+    if (last === undefined || last < from[key]!) continue;
+    polled.set(key, last);
+    offsets.set(key, last + 1);
+  }
+  return polled;
+}

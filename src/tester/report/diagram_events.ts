@@ -1,0 +1,200 @@
+/** The events of a test run in one sequence, for its space-time diagram. */
+
+import type { FaultSpan } from "../../history/network_trace.ts";
+import { briefJson } from "../../base/json_text.ts";
+import type { Millis } from "../../base/process.ts";
+import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
+import { faultSteps } from "../../report/model/steps/fault_steps.ts";
+import { roundToMicros } from "../../report/simulated_run.ts";
+import { excerptStart } from "../../report/checked_properties.ts";
+import {
+  allNodes,
+  type Fate,
+  type Finding,
+  type Flight,
+  type RunRecord,
+  type TranscriptData,
+} from "../history/run_history.ts";
+
+/**
+ * `request`, `answer` and `delivery` are between a node and its clients. `send` and `arrival` are
+ * the ends of a message on the network. `gap` stands for omitted events.
+ */
+export type EventKind =
+  | ("request" | "answer" | "delivery" | "send" | "arrival")
+  | ("stderr" | "fault" | "violation" | "gap");
+
+export interface DiagramEvent {
+  readonly at: Millis;
+  readonly kind: EventKind;
+  /** -1 for an event that concerns all lanes. */
+  readonly lane: number;
+  /**
+   * A message's body, a line of stderr, or a sentence. An arrival takes its text from its `twin`.
+   */
+  readonly text?: string;
+  /** The other end of a message: a lane, or a client. */
+  readonly other?: number | string;
+  /** Only for messages on the network. */
+  readonly fate?: Fate;
+  readonly isDuplicate?: true;
+  /**
+   * The index of the event at the message's other end; absent if there is none, or if it was
+   * omitted.
+   */
+  readonly twin?: number;
+  /** Whether the event is evidence for the violation. */
+  readonly isWitness?: true;
+}
+
+export interface RunDiagram {
+  /** The nodes, and the services that were used. */
+  readonly lanes: readonly string[];
+  readonly events: readonly DiagramEvent[];
+}
+
+const EVENTS_MAX = 30_000;
+/** How much of a message is kept. Messages that show the violation keep more. */
+const TEXT_MAX = 300;
+const WITNESS_TEXT_MAX = 5000;
+
+/** An event before its index is known. */
+interface Draft extends Omit<DiagramEvent, "twin"> {
+  /** Orders events with the same time. */
+  readonly rank: number;
+  readonly flight?: Flight;
+}
+
+/**
+ * Builds the diagram from all events or, if there are too many, from those around the violation.
+ */
+export function buildDiagram(
+  record: RunRecord,
+  { flights, stderrLines }: TranscriptData,
+  faults: readonly FaultSpan[],
+  reason: Finding | null,
+): RunDiagram {
+  const nodes = allNodes(record).map((node) => `n${node}`);
+  const services = new Set(flights.map(({ to }) => to).filter((name) => name.includes("-")));
+  const lanes = [...nodes, ...services];
+  const laneOf = new Map(lanes.map((name, lane) => [name, lane]));
+  const isWitness = witnessPredicate(reason);
+  const drafts: Draft[] = [
+    ...flights.flatMap((flight) => flightDrafts(flight, laneOf, isWitness(flight))),
+    ...stderrLines.map(({ node, at, text }): Draft => ({
+      at,
+      kind: "stderr",
+      lane: node,
+      text,
+      rank: -1,
+    })),
+    ...faultDrafts(record, faults, nodes),
+  ];
+  if (reason?.witness) {
+    const text = `${reason.property} was violated: ${reason.sentence}`;
+    const at = reason.mayResolve ? record.endedAt : reason.witness.at;
+    drafts.push({ at, kind: "violation", lane: -1, text, isWitness: true, rank: Infinity });
+  }
+  drafts.sort((a, other) => roundToMicros(a.at) - roundToMicros(other.at) || a.rank - other.rank);
+  return { lanes, events: finalizeEvents(takeExcerpt(drafts, reason?.witness?.at ?? -Infinity)) };
+}
+
+/**
+ * Returns a predicate for the messages that show the violation. It is stateful, so call it for
+ * every flight, in order.
+ */
+function witnessPredicate(reason: Finding | null): (flight: Flight) => boolean {
+  const requests = new Set(reason?.witness?.requests.map(({ client, id }) => `${client} ${id}`));
+  const deliveries = new Set(reason?.witness?.deliveries);
+  let delivered = 0;
+  return ({ from, to, body }) =>
+    isDelivery(to, body)
+      ? deliveries.has(delivered++)
+      : requests.has(`${from} ${body.msg_id}`) || requests.has(`${to} ${body.in_reply_to}`);
+}
+
+function isDelivery(to: string, { type }: Flight["body"]): boolean {
+  return type === "deliver" && /^(?:app|c\d+)$/.test(to);
+}
+
+function flightDrafts(
+  flight: Flight,
+  laneOf: ReadonlyMap<string, number>,
+  isWitness: boolean,
+): Draft[] {
+  const { from, to, body, sentAt, endedAt, sentRank, endedRank, fate, isDuplicate } = flight;
+  const source = laneOf.get(from);
+  const target = laneOf.get(to);
+  const sent = { at: sentAt, rank: sentRank, flight, ...isWitness && { isWitness } };
+  if (source === undefined) return [{ ...sent, kind: "request", lane: target!, other: from }];
+  if (target === undefined) {
+    return [{
+      ...sent,
+      kind: isDelivery(to, body) ? "delivery" : "answer",
+      lane: source,
+      other: to,
+    }];
+  }
+  const copy = { fate, flight, ...isDuplicate && { isDuplicate } };
+  const send: Draft = { ...sent, ...copy, kind: "send", lane: source, other: target };
+  if (fate !== "arrived") return [send];
+  return [send, {
+    ...copy,
+    at: endedAt,
+    rank: endedRank,
+    kind: "arrival",
+    lane: target,
+    other: source,
+  }];
+}
+
+function faultDrafts(
+  { healedAt, endedAt, requests }: RunRecord,
+  faults: readonly FaultSpan[],
+  names: readonly string[],
+): Draft[] {
+  const nameOf = ({ links, process }: FaultSpan) =>
+    process === null ? describeLinks(links, names) : names[process]!;
+  const { started, ended } = faultSteps(faults, nameOf);
+  const healed = healedAt <= endedAt && requests.length > 0
+    ? [{ at: healedAt, text: "requests and faults end" }]
+    : [];
+  return [...ended, ...started, ...healed].map(({ at, text }) => (
+    { at, kind: "fault", lane: -1, text, rank: -2 }
+  ));
+}
+
+/** Keeps the events near a time, and all faults and witnesses. */
+function takeExcerpt(drafts: readonly Draft[], focus: Millis): Draft[] {
+  const index = drafts.findIndex(({ at }) => at >= focus);
+  const first = excerptStart(index < 0 ? drafts.length : index, drafts.length, EVENTS_MAX);
+  const kept: Draft[] = [];
+  let omitted = 0;
+  const closeGap = (at: Millis) => {
+    const text = `${omitted.toLocaleString("en-US")} events are omitted`;
+    if (omitted > 0) kept.push({ at, kind: "gap", lane: -1, text, rank: 0 });
+    omitted = 0;
+  };
+  for (const [i, draft] of drafts.entries()) {
+    if (i >= first && i < first + EVENTS_MAX || draft.isWitness || draft.kind === "fault") {
+      closeGap(draft.at);
+      kept.push(draft);
+    } else omitted++;
+  }
+  closeGap(drafts.at(-1)?.at ?? 0);
+  return kept;
+}
+
+function finalizeEvents(drafts: readonly Draft[]): DiagramEvent[] {
+  const ends = Map.groupBy(drafts.keys(), (index) => drafts[index]!.flight);
+  return drafts.map(({ rank: _, flight, ...event }, index) => {
+    const twin = flight && ends.get(flight)!.find((other) => other !== index);
+    const hasText = flight !== undefined && (twin === undefined || event.kind === "send");
+    return {
+      ...event,
+      at: roundToMicros(event.at),
+      ...twin !== undefined && { twin },
+      ...hasText && { text: briefJson(flight.body, event.isWitness ? WITNESS_TEXT_MAX : TEXT_MAX) },
+    };
+  });
+}

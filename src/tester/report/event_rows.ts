@@ -1,0 +1,75 @@
+/**
+ * The rows of a test run's diagram: which events pass a filter, and the text of each row. Doesn't
+ * use the DOM.
+ */
+
+import type { DiagramEvent, EventKind, RunDiagram } from "./diagram_events.ts";
+
+/** The groups of events that can be hidden. */
+export const EVENT_GROUPS = {
+  "requests and answers": ["request", "answer", "delivery"],
+  "messages between nodes": ["send", "arrival"],
+  "stderr": ["stderr"],
+} as const satisfies Record<string, readonly EventKind[]>;
+
+/** Faults and the violation are always shown. */
+export interface RowFilter {
+  readonly hidden: ReadonlySet<EventKind>;
+  /** Keeps only events on this lane, or messages from or to it; null for all lanes. */
+  readonly lane: number | null;
+  /** Keeps only events that contain this text. Numbers match only as a whole. */
+  readonly search: string;
+}
+
+const FATES = {
+  arrived: "",
+  lost: " (lost)",
+  cut: " (cut off)",
+  unheard: " (receiver was dead)",
+  underway: " (still in flight at the end)",
+} as const;
+
+/**
+ * Returns the indices of the events that pass the filter. Both ends of a message pass, or neither.
+ */
+export function filterRows({ events }: RunDiagram, { hidden, lane, search }: RowFilter): number[] {
+  const wanted = search.trim().replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+  const pattern = new RegExp(
+    `${/^\d/.test(wanted) ? "(?<!\\d)" : ""}${wanted}${/\d$/.test(wanted) ? "(?!\\d)" : ""}`,
+    "i",
+  );
+  return [...events.keys()].filter((index) => {
+    const event = events[index]!;
+    if (event.lane < 0) return true;
+    const isOnLane = lane === null || event.lane === lane || event.other === lane;
+    return isOnLane && !hidden.has(event.kind) && pattern.test(eventText(events, event));
+  });
+}
+
+/** Returns a message's body, a line of stderr, or a sentence. */
+export function eventText(events: readonly DiagramEvent[], { text, twin }: DiagramEvent): string {
+  return text ?? events[twin!]!.text!;
+}
+
+/** Returns the text that precedes it, such as "n0 sends to n1 (lost)". */
+export function eventHeading(lanes: readonly string[], event: DiagramEvent): string {
+  const { kind, lane, other, fate = "arrived", isDuplicate } = event;
+  const name = lanes[lane];
+  const peer = typeof other === "number" ? lanes[other] : other;
+  switch (kind) {
+    case "request":
+      return `${peer} asks ${name}`;
+    case "answer":
+      return `${name} answers ${peer}`;
+    case "delivery":
+      return `${name} delivers`;
+    case "send":
+      return `${name} sends to ${peer}${isDuplicate ? " (duplicate)" : ""}${FATES[fate]}`;
+    case "arrival":
+      return `${name} receives from ${peer}${isDuplicate ? " again" : ""}`;
+    case "stderr":
+      return `${name}:`;
+    default:
+      return kind === "violation" ? "✗" : "";
+  }
+}

@@ -1,0 +1,162 @@
+/** Draws the lanes of a test run's diagram for a range of rows: events, messages and faults. */
+
+import type { FaultSpan } from "../../../history/network_trace.ts";
+import { processColor } from "../../../report/model/formats.ts";
+import { h, svgElement } from "../../../report/page/elements.ts";
+import type { DiagramEvent } from "../diagram_events.ts";
+import type { TestRunReport } from "../test_run_report.ts";
+
+/** The height of a row. The style sheet has the same value. */
+export const ROW_PX = 20;
+
+/** The target width of all lanes together, and limits for one lane. */
+const LANES_PX = 360;
+const LANE_MIN_PX = 26;
+const LANE_MAX_PX = 72;
+
+/** The height over which a long message crosses to its receiver's side. */
+const BEND_PX = 3 * ROW_PX;
+
+const SHAPES: Readonly<Partial<Record<DiagramEvent["kind"], string>>> = {
+  request: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
+  answer: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
+  delivery: "m0 -6l6 6l-6 6l-6 -6z",
+  send: "m-2 -2h4v4h-4z",
+  stderr: "m3 -5v10",
+};
+
+export class LaneDrawing {
+  readonly width: number;
+  readonly #report: TestRunReport;
+  readonly #lanePx: number;
+
+  constructor(report: TestRunReport) {
+    const { length } = report.lanes;
+    this.#report = report;
+    this.#lanePx = Math.max(
+      LANE_MIN_PX,
+      Math.min(Math.floor(Math.min(LANES_PX, innerWidth / 3) / length), LANE_MAX_PX),
+    );
+    this.width = length * this.#lanePx;
+  }
+
+  /** Returns the names of the lanes, side by side. */
+  names(): HTMLElement {
+    return h(
+      "span",
+      { class: "tester-names" },
+      ...this.#report.lanes.map((name) => h("b", {}, name)),
+    );
+  }
+
+  /** Draws the rows from `first` up to but excluding `end`. `rows` holds each row's event index. */
+  draw(rows: readonly number[], first: number, end: number, selected: number | null): SVGElement {
+    const { lanes, events, faults } = this.#report;
+    const height = (end - first) * ROW_PX;
+    const yOf = (index: number) => (findRow(rows, index) - first + 0.5) * ROW_PX;
+    const shown = rows.slice(first, end);
+    const times = shown.map((index) => events[index]!.at);
+    // Draw each message once, if either of its ends is in range.
+    const messages = new Set(shown.flatMap((index) => {
+      const { kind, twin } = events[index]!;
+      return kind === "send" ? index : kind === "arrival" ? twin ?? [] : [];
+    }));
+    const svg = svgElement("svg", { width: this.width, height, "aria-hidden": true });
+    svg.append(
+      ...faults.flatMap((fault) => this.#fault(fault, times)),
+      ...lanes.map((_, lane) => path(`M${this.#x(lane)} 0V${height}`, { stroke: "var(--line)" })),
+      ...[...messages].flatMap((index) => this.#message(index, yOf, selected)),
+      ...shown.flatMap((index) => {
+        const { kind, lane } = events[index]!;
+        const color = processColor(lane);
+        const style = {
+          stroke: color,
+          "stroke-width": 1.6,
+          fill: kind === "request" ? "var(--bg)" : color,
+        };
+        return SHAPES[kind] ? path(`M${this.#x(lane)} ${yOf(index)}${SHAPES[kind]}`, style) : [];
+      }),
+    );
+    return svg;
+  }
+
+  #x(lane: number): number {
+    return (lane + 0.5) * this.#lanePx;
+  }
+
+  /** @param times The times of the rows that are drawn. */
+  #fault({ kind, process, links, at, end }: FaultSpan, times: readonly number[]): SVGElement[] {
+    const from = times.findIndex((time) => time >= at);
+    const to = times.findLastIndex((time) => time <= (end ?? Infinity));
+    if (from < 0 || to < from) return [];
+    const band = (x: number, width: number) =>
+      svgElement("rect", {
+        x: x - width / 2,
+        y: from * ROW_PX,
+        width,
+        height: (to - from + 1) * ROW_PX,
+        fill: kind === "pause" ? "url(#delayed)" : "url(#stopped)",
+      });
+    if (process !== null) return [band(this.#x(process), 14)];
+    return links.filter(({ from, to }) => to === from + 1).map(({ from }) =>
+      band(this.#x(from + 0.5), 6)
+    );
+  }
+
+  #message(index: number, yOf: (index: number) => number, selected: number | null): SVGElement[] {
+    const { lane, other, twin, fate, isDuplicate } = this.#report.events[index]!;
+    const x1 = this.#x(lane);
+    const y1 = yOf(index);
+    const target = this.#x(other as number);
+    const isSelected = selected === index || selected === twin;
+    const color = processColor(lane);
+    const style = {
+      stroke: color,
+      fill: "none",
+      "stroke-width": isSelected ? 3 : 1.2,
+      opacity: isSelected ? 1 : 0.7,
+      "stroke-dasharray": isDuplicate ? "5 3" : "none",
+    };
+    if (twin === undefined) {
+      const x = x1 + 0.8 * (target - x1);
+      const y = y1 + ROW_PX / 3;
+      const cross = path(`M${x - 4} ${y - 4}l8 8m0 -8l-8 8`, {
+        stroke: "var(--bad)",
+        "stroke-width": 2,
+      });
+      const hasFailed = fate !== "arrived" && fate !== "underway";
+      return [path(`M${x1} ${y1}L${x} ${y}`, style), ...hasFailed ? [cross] : []];
+    }
+    const y2 = yOf(twin);
+    // A straight line over hundreds of rows would hide behind the lanes, so a long one runs beside them.
+    const isLong = y2 - y1 > 2 * BEND_PX || x1 === target;
+    const x = target + (x1 < target ? -1 : 1) * this.#lanePx * (0.2 + index % 5 * 0.06);
+    const bendPx = Math.min(BEND_PX, (y2 - y1) / 2);
+    const [lastX, lastY] = isLong ? [x, y2 - bendPx / 3] : [x1, y1];
+    const bends = isLong ? `L${x} ${y1 + bendPx}V${lastY}` : "";
+    const degrees = Math.atan2(y2 - lastY, target - lastX) * 180 / Math.PI;
+    return [
+      path(`M${x1} ${y1}${bends}L${target} ${y2}`, style),
+      path("M0 0l-9 -3.5v7z", {
+        fill: color,
+        transform: `translate(${target} ${y2}) rotate(${degrees})`,
+      }),
+    ];
+  }
+}
+
+function path(d: string, style: Readonly<Record<string, string | number>>): SVGElement {
+  return svgElement("path", { d, ...style });
+}
+
+/** Finds the row of an event by binary search. */
+function findRow(rows: readonly number[], index: number): number {
+  let low = 0;
+  let high = rows.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (rows[middle]! < index) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

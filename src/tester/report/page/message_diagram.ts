@@ -1,0 +1,210 @@
+/**
+ * The space-time diagram of a test run. Time runs downwards, with a row for each event, so that
+ * message bodies and stderr fit beside the lanes. Only the visible rows are in the DOM.
+ */
+
+import { formatAt, formatCount } from "../../../report/model/formats.ts";
+import { h } from "../../../report/page/elements.ts";
+import { createDropdown } from "../../../report/page/simulated/dropdown.ts";
+import { faultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
+import { ICONS, lineIcon } from "../../../report/page/simulated/icons.ts";
+import { EVENT_GROUPS, eventHeading, eventText, filterRows } from "../event_rows.ts";
+import type { EventKind } from "../diagram_events.ts";
+import type { TestRunReport } from "../test_run_report.ts";
+import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
+
+/** How many extra rows are rendered above and below the view. */
+const SPARE_ROWS = 10;
+
+const HINT = "Click a row, or use the arrow keys, to see its full text.";
+
+/** Creates the diagram with its controls. It opens at the violation. */
+export function messageDiagram(report: TestRunReport): HTMLElement {
+  return new MessageDiagram(report).element;
+}
+
+class MessageDiagram {
+  readonly element: HTMLElement;
+  readonly #report: TestRunReport;
+  readonly #drawing: LaneDrawing;
+  readonly #hidden = new Set<EventKind>();
+  readonly #lane;
+  readonly #search = h("input", { type: "search", size: 12, oninput: () => this.#filter() });
+  readonly #count = h("output", { class: "muted" });
+  readonly #sheet = h("div", { class: "tester-sheet" });
+  readonly #view: HTMLElement;
+  readonly #detail = h("pre", { class: "tester-text", role: "status" }, HINT);
+  /** The indices of the events that are shown. */
+  #rows: readonly number[];
+  #selected: number | null = null;
+
+  constructor(report: TestRunReport) {
+    const { lanes, events } = report;
+    this.#report = report;
+    this.#drawing = new LaneDrawing(report);
+    this.#rows = [...events.keys()];
+    this.#lane = createDropdown("Node", "all", lanes, () => this.#filter());
+    const hasStderr = events.some(({ kind }) => kind === "stderr");
+    this.#view = h(
+      "div",
+      {
+        class: `tester-view${hasStderr ? " with-stderr" : ""}`,
+        tabindex: 0,
+        role: "group",
+        "aria-label": "All events, from the first to the last. Arrow keys go from one to the next",
+        onscroll: () => this.#draw(),
+        onkeydown: (event) => this.#press(event as KeyboardEvent),
+      },
+      h(
+        "div",
+        { class: "tester-row tester-head" },
+        h("span", {}, "time"),
+        this.#drawing.names(),
+        h("span", {}, "what happened"),
+        hasStderr ? h("span", {}, "stderr") : null,
+      ),
+      this.#sheet,
+    );
+    this.#view.style.setProperty("--lanes", `${this.#drawing.width}px`);
+    this.element = h("div", {}, faultPatterns(), this.#tools(), this.#view, this.#detail, legend());
+    let isFirst = true;
+    new ResizeObserver(() => {
+      this.#draw();
+      if (isFirst) this.#nextWitness();
+      isFirst = false;
+    }).observe(this.#view);
+  }
+
+  #tools(): HTMLElement {
+    const { events } = this.#report;
+    const boxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
+      const onchange = ({ target }: Event) => {
+        for (const kind of kinds) {
+          this.#hidden[(target as HTMLInputElement).checked ? "delete" : "add"](kind);
+        }
+        this.#filter();
+      };
+      return h("label", {}, h("input", { type: "checkbox", checked: true, onchange }), ` ${name}`);
+    });
+    const next = h("button", { type: "button", onclick: () => this.#nextWitness() });
+    next.append(h("span", { class: "alarm" }, "✗"), " Next step of the violation");
+    return h(
+      "div",
+      { class: "controls" },
+      events.some(({ isWitness }) => isWitness) ? next : null,
+      this.#lane.element,
+      h("label", {}, "Containing ", this.#search),
+      ...boxes,
+      this.#count,
+    );
+  }
+
+  /** Applies the filter, keeping the scroll position in time. */
+  #filter(): void {
+    const middle = Math.floor((this.#view.scrollTop + this.#view.clientHeight / 2) / ROW_PX);
+    const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
+    const filter = { hidden: this.#hidden, lane: this.#lane.value, search: this.#search.value };
+    this.#rows = filterRows(this.#report, filter);
+    this.#draw();
+    this.#centre(this.#rows.findLastIndex((index) => index <= anchor));
+  }
+
+  #nextWitness(): void {
+    const witnesses = this.#rows.filter((index) => this.#report.events[index]!.isWitness);
+    const next = witnesses.find((index) => index > (this.#selected ?? -1)) ?? witnesses[0];
+    if (next === undefined) return;
+    this.#select(next);
+    this.#centre(this.#rows.indexOf(next));
+  }
+
+  #press(event: KeyboardEvent): void {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (step === undefined) return;
+    event.preventDefault();
+    const top = Math.ceil(this.#view.scrollTop / ROW_PX);
+    const current = this.#rows.indexOf(this.#selected ?? -1);
+    const row = Math.max(0, Math.min(current < 0 ? top : current + step, this.#rows.length - 1));
+    if (this.#rows.length > 0) this.#select(this.#rows[row]!);
+    if (row < top || (row + 2) * ROW_PX > this.#view.scrollTop + this.#view.clientHeight) {
+      this.#centre(row);
+    }
+  }
+
+  #select(index: number): void {
+    const { lanes, events } = this.#report;
+    const event = events[index]!;
+    const twin = events[event.twin ?? -1];
+    const took = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
+    const suffix = event.kind === "send" ? `; it arrives${took}` : took;
+    this.#selected = index;
+    this.#detail.textContent =
+      `${formatAt(event.at)}: ${eventHeading(lanes, event)}${twin ? suffix : ""}\n` +
+      eventText(events, event);
+    this.#draw();
+  }
+
+  #centre(row: number): void {
+    this.#view.scrollTop = row * ROW_PX - this.#view.clientHeight / 2;
+    this.#draw();
+  }
+
+  #draw(): void {
+    const { length } = this.#rows;
+    this.#sheet.style.height = `${length * ROW_PX}px`;
+    const { scrollTop, clientHeight } = this.#view;
+    const first = Math.max(0, Math.min(length, Math.floor(scrollTop / ROW_PX)) - SPARE_ROWS);
+    const end = Math.min(length, Math.ceil((scrollTop + clientHeight) / ROW_PX) + SPARE_ROWS);
+    const part = h(
+      "div",
+      { class: "tester-part" },
+      ...this.#rows.slice(first, end).map((index) => this.#row(index)),
+      this.#drawing.draw(this.#rows, first, end, this.#selected),
+    );
+    part.style.top = `${first * ROW_PX}px`;
+    this.#sheet.replaceChildren(part);
+    const all = this.#report.events.length;
+    this.#count.textContent = `${length < all ? `${formatCount(length)} of ` : ""}${
+      formatCount(all)
+    } events`;
+  }
+
+  #row(index: number): HTMLElement {
+    const { lanes, events } = this.#report;
+    const event = events[index]!;
+    const isSelected = index === this.#selected || event.twin === this.#selected;
+    const classes = [event.kind, event.isWitness && "witness-row", isSelected && "chosen"];
+    return h(
+      "div",
+      {
+        class: `tester-row ${classes.filter(Boolean).join(" ")}`,
+        onclick: () => this.#select(index),
+      },
+      h("span", { class: "muted" }, (Math.round(10 * event.at) / 10_000 + 0).toFixed(4)),
+      h(
+        "span",
+        { class: "tester-event" },
+        h(
+          "b",
+          {},
+          `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${eventHeading(lanes, event)} `,
+        ),
+        eventText(events, event),
+      ),
+    );
+  }
+}
+
+function legend(): HTMLElement {
+  return createLegend([
+    { icon: lineIcon("var(--fg)", "none"), text: "message, in the colour of its sender" },
+    { icon: lineIcon("var(--fg)", "5 3"), text: "duplicated by the network" },
+    { icon: ICONS.violation, text: "lost, cut off, or sent to a dead node" },
+    { icon: ICONS.circle, text: "client request" },
+    { icon: ICONS.dot, text: "answer" },
+    { icon: ICONS.newToken, text: "delivery" },
+    { icon: ICONS.tick, text: "line of stderr" },
+    { icon: ICONS.crash, text: "dead; between lanes: cut" },
+    { icon: ICONS.pause, text: "stopped" },
+  ]);
+}

@@ -1,0 +1,142 @@
+/** The statistics of a test run: requests, their latencies, and their cost in messages. */
+
+import { sum, sumBy } from "../../base/sum.ts";
+import { percentiles } from "../../multicast/history/latencies.ts";
+import { formatAverage, formatCount, formatMs } from "../../report/model/formats.ts";
+import type { Request, RunRecord } from "../history/run_history.ts";
+
+/** Percentiles in milliseconds. */
+export interface Percentiles {
+  readonly p50: number;
+  readonly p99: number;
+  readonly max: number;
+}
+
+/** The requests of one type, excluding final ones. */
+export interface RequestSummary {
+  readonly type: string;
+  readonly asked: number;
+  readonly ok: number;
+  readonly failed: number;
+  readonly unknown: number;
+  /** The latency of successful requests; null if there were none. */
+  readonly latencyMs: Percentiles | null;
+}
+
+/** These are also fields of a JSON event. */
+export interface RunSummary {
+  readonly requests: readonly RequestSummary[];
+  /** Requests that weren't sent because all clients of their node were busy. */
+  readonly skipped: number;
+  /** Messages between nodes and services, excluding those of clients. */
+  readonly messages: number;
+  /** Null if there were no requests. */
+  readonly messagesPerRequest: number | null;
+  readonly messageTypes: Readonly<Record<string, number>>;
+  readonly lost: number;
+  readonly cut: number;
+  readonly duplicated: number;
+  /** For sets: how long after its acknowledgement a read still missed an element. */
+  readonly staleMs: Percentiles | null;
+  /** For multicast: how long it took until all nodes had delivered a message. */
+  readonly deliveredMs: Percentiles | null;
+  /** How much later than its link's delay mpcomm handed a message over; null without messages. */
+  readonly lateMs: Percentiles | null;
+}
+
+export function summarize(
+  record: RunRecord,
+  times: { readonly stale?: readonly number[]; readonly delivered?: readonly number[] } = {},
+): RunSummary {
+  const { skipped, traffic: { messages, types, lost, cut, duplicated, lateness } } = record;
+  const requests = record.requests.filter(({ isFinal }) => !isFinal);
+  return {
+    requests: [...Map.groupBy(requests, ({ body }) => body.type)]
+      .map(([type, ofType]) => summarizeRequests(type, ofType)).sort((a, b) =>
+        a.type < b.type ? -1 : 1
+      ),
+    skipped,
+    messages,
+    messagesPerRequest: requests.length === 0 ? null : rounded(messages / requests.length),
+    messageTypes: Object.fromEntries([...types].sort(([, a], [, b]) => b - a)),
+    lost,
+    cut,
+    duplicated,
+    staleMs: roundedPercentiles(times.stale ?? []),
+    deliveredMs: roundedPercentiles(times.delivered ?? []),
+    lateMs: latenessPercentiles(lateness),
+  };
+}
+
+function summarizeRequests(type: string, requests: readonly Request[]): RequestSummary {
+  const { ok = [], failed = [], unknown = [] } = Object.groupBy(requests, ({ outcome }) => outcome);
+  return {
+    type,
+    asked: requests.length,
+    ok: ok.length,
+    failed: failed.length,
+    unknown: unknown.length,
+    latencyMs: roundedPercentiles(
+      ok.map(({ requestedAt, answeredAt }) => answeredAt - requestedAt),
+    ),
+  };
+}
+
+function roundedPercentiles(values: readonly number[]): Percentiles | null {
+  const stats = percentiles(Float64Array.from(values));
+  return stats && { p50: rounded(stats.p50), p99: rounded(stats.p99), max: rounded(stats.max) };
+}
+
+/** Computes percentiles from a histogram in tenths of a millisecond, rounding up. */
+function latenessPercentiles(counts: Uint32Array): Percentiles | null {
+  const total = sum(counts);
+  const atRank = (fraction: number) => {
+    let seen = 0;
+    return (1 + counts.findIndex((count) => (seen += count) >= fraction * total)) / 10;
+  };
+  return total === 0 ? null : { p50: atRank(0.5), p99: atRank(0.99), max: atRank(1) };
+}
+
+function rounded(value: number): number {
+  return Math.round(1000 * value) / 1000;
+}
+
+/** Returns the header and the rows of the request table. */
+export function requestTable({ requests }: RunSummary): [string[], string[][]] {
+  return [
+    ["request", "asked", "ok", "failed", "unknown", "p50", "p99", "max"],
+    requests.map(({ type, asked, ok, failed, unknown, latencyMs }) => [
+      type,
+      ...[asked, ok, failed, unknown].map(formatCount),
+      ...[latencyMs?.p50, latencyMs?.p99, latencyMs?.max].map(formatMs),
+    ]),
+  ];
+}
+
+/** With at least this much lateness, latencies reflect the machine more than the program. */
+const LATE_MS = 20;
+
+/** Describes the other statistics in sentences. */
+export function describeSummary(summary: RunSummary, isFull: boolean): string[] {
+  const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
+    summary;
+  const asked = sumBy(requests, ({ asked }) => asked);
+  const perRequest = asked === 0 || messages === 0
+    ? ""
+    : `, ${formatAverage(messages, asked)} per request`;
+  const fates = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
+    .flatMap(([fate, count]) => count === 0 ? [] : `${formatCount(count)} ${fate}`);
+  const format = (stats: Percentiles) =>
+    `p50 ${formatMs(stats.p50)}, p99 ${formatMs(stats.p99)}, max ${formatMs(stats.max)}`;
+  return [
+    `Messages between nodes: ${formatCount(messages)}${perRequest}${
+      fates.length === 0 ? "" : `; ${fates.join(", ")}`
+    }.`,
+    staleMs !== null && `Stale reads after an acknowledgement: ${format(staleMs)}.`,
+    deliveredMs !== null && `Time until all nodes had delivered: ${format(deliveredMs)}.`,
+    skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
+    isFull && "Clients stopped early: their answers had reached 256 MiB.",
+    lateMs !== null && lateMs.p99 >= LATE_MS &&
+    `This machine was too busy to hand messages over in time; they were late by ${format(lateMs)}.`,
+  ].filter((sentence) => sentence !== false);
+}

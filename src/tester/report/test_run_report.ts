@@ -1,0 +1,84 @@
+/** Builds the report data for a test run. */
+
+import type { FaultSpan } from "../../history/network_trace.ts";
+import { roundToMicros } from "../../report/simulated_run.ts";
+import {
+  type Finding,
+  injectedFaults,
+  type RequestOutcome,
+  type RunRecord,
+  type TranscriptData,
+} from "../history/run_history.ts";
+import { buildDiagram, type RunDiagram } from "./diagram_events.ts";
+import type { RunSummary } from "./run_summary.ts";
+
+/** A point of the latency chart. The latency is null if there was no answer. */
+export type TimedRequest = readonly [
+  type: string,
+  requestedAt: number,
+  latencyMs: number | null,
+  outcome: RequestOutcome,
+];
+
+export interface TestRunReport extends RunDiagram {
+  readonly findings: readonly Omit<Finding, "witness">[];
+  /** The property that decided the verdict; null if the program passed. */
+  readonly reason: string | null;
+  readonly stderrExcerpt: readonly string[];
+  readonly summary: RunSummary;
+  /** The statistics, as sentences. */
+  readonly statsText: readonly string[];
+  /** Whether all messages and all of stderr were kept during the run. */
+  readonly isComplete: boolean;
+  /** All requests, or an even sample of them. */
+  readonly requests: readonly TimedRequest[];
+  readonly faults: readonly FaultSpan[];
+  readonly endedAt: number;
+}
+
+export interface TestRunReportInput
+  extends Pick<TestRunReport, "stderrExcerpt" | "summary" | "statsText"> {
+  readonly record: RunRecord;
+  readonly transcript: TranscriptData;
+  readonly findings: readonly Finding[];
+  readonly reason: Finding | null;
+}
+
+/** More dots than this would stall a browser. */
+const REQUESTS_MAX = 4000;
+
+export function testRunReport(input: TestRunReportInput): TestRunReport {
+  const {
+    record,
+    transcript,
+    findings,
+    reason,
+    stderrExcerpt,
+    summary,
+    statsText,
+  } = input;
+  const faults = injectedFaults(record);
+  const loadRequests = record.requests.filter(({ isFinal }) => !isFinal);
+  const stride = Math.ceil(loadRequests.length / REQUESTS_MAX);
+  return {
+    ...buildDiagram(record, transcript, faults, reason),
+    findings: findings.map((each) => each.property === reason?.property ? reason : each)
+      .map(({ witness: _, ...finding }) => finding),
+    reason: reason?.property ?? null,
+    stderrExcerpt,
+    summary,
+    statsText,
+    faults,
+    isComplete: transcript.isComplete,
+    endedAt: roundToMicros(record.endedAt),
+    requests: loadRequests.filter((_, i) => i % stride === 0).map((request) => {
+      const { body, requestedAt, answeredAt, answer, outcome } = request;
+      return [
+        body.type,
+        roundToMicros(requestedAt),
+        answer && roundToMicros(answeredAt - requestedAt),
+        outcome,
+      ];
+    }),
+  };
+}

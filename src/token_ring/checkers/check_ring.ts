@@ -1,0 +1,317 @@
+/** Checks the history of a token ring, with one checker per property. */
+
+import { formatTime } from "../../history/violation_location.ts";
+import type { ProcessId } from "../../base/process.ts";
+import { type Finding, findingAt } from "./finding.ts";
+import { findDisruption } from "./majority.ts";
+import { findDelay } from "./latency.ts";
+import type {
+  LockAsked,
+  LockGranted,
+  RingEvent,
+  RingHistory,
+  RingNodeState,
+  RingProperty,
+  TokenArrived,
+} from "../history/ring_history.ts";
+
+export interface RingViolation extends Finding {
+  readonly property: RingProperty;
+}
+
+const CHECKS = [
+  checkExclusion,
+  checkFencing,
+  checkOneToken,
+  checkMajority,
+  checkAlive,
+  checkServed,
+  checkRotation,
+  checkPace,
+];
+
+/** Returns at most one violation per property, in the order of the properties. */
+export function checkRing(history: RingHistory): RingViolation[] {
+  return CHECKS.flatMap((check) => check(history) ?? []);
+}
+
+/** The interval in which the lock was held, excluding `endAt`. */
+interface Use {
+  readonly grant: LockGranted;
+  endAt: number;
+}
+
+/** Checks that no two uses overlap. Grants are in chronological order, so each need only be
+ * compared with the earlier use that ended last. */
+export function checkExclusion({ events }: RingHistory): RingViolation | null {
+  const uses = new Map<number, Use>();
+  for (const event of events) {
+    if (event.event === "granted") uses.set(event.request, { grant: event, endAt: Infinity });
+    if (event.event === "ended") uses.get(event.request)!.endAt = event.at;
+  }
+  let latest: Use | null = null;
+  for (const use of uses.values()) {
+    if (latest !== null && use.grant.at < latest.endAt) return overlap(latest, use);
+    if (latest === null || use.endAt > latest.endAt) latest = use;
+  }
+  return null;
+}
+
+function overlap(first: Use, second: Use): RingViolation {
+  const until = first.endAt === Infinity ? "the end" : formatTime(first.endAt);
+  const fence = formatFence(second.grant.fence);
+  const other = formatFence(first.grant.fence);
+  const witness =
+    `node ${second.grant.node} got the lock at ${formatTime(second.grant.at)} with fencing ` +
+    `number ${fence}, while node ${first.grant.node} used it until ${until} with ${other}`;
+  return { property: "exclusion", ...findingAt(second.grant, witness) };
+}
+
+/** Checks that each grant has a higher fencing number than the previous one. */
+export function checkFencing({ events }: RingHistory): RingViolation | null {
+  let last: LockGranted | null = null;
+  for (const event of events) {
+    if (event.event !== "granted") continue;
+    if (last !== null && event.fence <= last.fence) {
+      const witness =
+        `node ${event.node} got the lock with fencing number ${formatFence(event.fence)} at ` +
+        `${formatTime(event.at)}, after node ${last.node} got it with ${formatFence(last.fence)}`;
+      return { property: "fencing", ...findingAt(event, witness) };
+    }
+    last = event;
+  }
+  return null;
+}
+
+/**
+ * Checks that sequence numbers are consecutive within each epoch. A second token would break the
+ * sequence.
+ */
+export function checkOneToken({ events }: RingHistory): RingViolation | null {
+  const first = new Map<number, TokenArrived>();
+  const last = new Map<number, TokenArrived>();
+  for (const event of events) {
+    if (event.event !== "arrived") continue;
+    const before = last.get(event.epoch);
+    if (before !== undefined && event.sequence !== before.sequence + 1) {
+      const witness =
+        `in epoch ${event.epoch} token ${event.sequence} arrived at node ${event.node} at ` +
+        `${formatTime(event.at)}, after token ${before.sequence} had arrived at node ` +
+        `${before.node}: ` +
+        describeSecond(event, first.get(event.epoch)!);
+      return { property: "one-token", ...findingAt(event, witness) };
+    }
+    if (before === undefined) first.set(event.epoch, event);
+    last.set(event.epoch, event);
+  }
+  return null;
+}
+
+/** Distinguishes two tokens, which may have the same sequence number. */
+function describeSecond({ node }: TokenArrived, made: TokenArrived): string {
+  return `this one first appeared at node ${node}, and the other was created at node ${made.node} at ` +
+    formatTime(made.at);
+}
+
+function checkMajority(history: RingHistory): RingViolation | null {
+  const finding = findDisruption(history);
+  return finding === null ? null : { property: "majority", ...finding };
+}
+
+/** Checks the token's arrivals after the faults have ended, and the nodes' final states. */
+function checkAlive(history: RingHistory): RingViolation | null {
+  const finding = findNeedlessReplacement(history) ?? findUnstableToken(history) ??
+    findDisagreement(history);
+  return finding === null ? null : { property: "alive", ...finding };
+}
+
+/** Finds a token that was replaced during a period without faults. */
+function findNeedlessReplacement({ events, calm }: RingHistory): Finding | null {
+  let last: TokenArrived | null = null;
+  for (const event of events) {
+    if (event.event !== "arrived") continue;
+    const { epoch, node, at } = event;
+    const period = last === null || epoch <= last.epoch
+      ? undefined
+      : calm.find(({ since, until }) => at > since && at <= until);
+    if (period !== undefined) {
+      const witness =
+        `at ${formatTime(at)} a new token of epoch ${epoch} arrived at node ${node}, although ` +
+        `there had been no faults since ${formatTime(period.since)}`;
+      return { witness };
+    }
+    if (last === null || epoch > last.epoch) last = event;
+  }
+  return null;
+}
+
+/** Finds a token that is missing, created late or replaced after the ring has settled. */
+function findUnstableToken({ events, settledAt, quietAt }: RingHistory): Finding | null {
+  let before: TokenArrived | null = null;
+  let first: TokenArrived | null = null;
+  for (const event of events) {
+    if (event.event !== "arrived") continue;
+    if (event.at < settledAt) {
+      if (before === null || event.epoch >= before.epoch) before = event;
+      continue;
+    }
+    first ??= event;
+    if (before !== null && first.epoch > before.epoch) {
+      const witness =
+        `the last token was seen at ${formatTime(before.at)}, and a new one was created only at ` +
+        `${formatTime(first.at)}, long after the last fault`;
+      return { witness };
+    }
+    if (event.epoch !== first.epoch) {
+      const witness =
+        `although there were no more faults, a token of epoch ${event.epoch} arrived at node ` +
+        `${event.node} at ${formatTime(event.at)}, after one of epoch ${first.epoch} had arrived ` +
+        `at node ${first.node}`;
+      return findingAt(event, witness);
+    }
+  }
+  return first === null && quietAt < Infinity
+    ? { witness: "there was no token, although there were no more faults" }
+    : null;
+}
+
+function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding | null {
+  if (quietAt === Infinity) return null;
+  const [first] = finalStates;
+  for (const [node, state] of finalStates.entries()) {
+    if (state === null) return { witness: `node ${node} wasn't up at the end` };
+    if (state.members.length < nodes) {
+      const witness =
+        `at the end, node ${node} had a view of ${state.members.length} of ${nodes} nodes`;
+      return { witness };
+    }
+    if (state.isCutOff) {
+      return { witness: `at the end, node ${node} reported no quorum` };
+    }
+    if (!isSame(state, first!)) {
+      const witness = `at the end, node 0 had ${describe(first!)}, and node ${node} ${
+        describe(state)
+      }`;
+      return { witness };
+    }
+  }
+  return null;
+}
+
+function isSame(one: RingNodeState, other: RingNodeState): boolean {
+  return one.epoch === other.epoch && one.view === other.view &&
+    one.members.every((node: ProcessId, index) => node === other.members[index]);
+}
+
+function describe({ epoch, view, members }: RingNodeState): string {
+  return `epoch ${epoch} and view ${view} (${members.join(", ")})`;
+}
+
+/** Checks that no request is waiting at the end. Skips a run that ended before the ring settled. */
+function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation | null {
+  if (endAt < settledAt) return null;
+  const waiting = new Map<number, LockAsked>();
+  for (const event of events) {
+    if (event.event === "asked") waiting.set(event.request, event);
+    else if (event.event === "granted" || event.event === "withdrawn") {
+      waiting.delete(event.request);
+    }
+  }
+  for (const { node, at } of waiting.values()) {
+    const witness =
+      `node ${node} asked for the lock at ${formatTime(at)}, and was still waiting at the ` +
+      `end, at ${formatTime(endAt)}`;
+    return { property: "served", ...findingAt({ node, at }, witness) };
+  }
+  return null;
+}
+
+/** A waiting request, and how often the token has arrived at each node since it was made. */
+interface Waiter {
+  readonly asked: LockAsked;
+  readonly arrivals: number[];
+}
+
+/**
+ * Checks fairness. While a request waits, the token must not visit any node twice. Nor may a node
+ * serve a request that was made after the token arrived, once it should have seen that others are
+ * waiting.
+ */
+function checkRotation(history: RingHistory): RingViolation | null {
+  const rotation = new RotationChecker(history);
+  for (const event of history.events) {
+    const finding = rotation.check(event);
+    if (finding !== null) return { property: "rotation", ...finding };
+  }
+  return null;
+}
+
+class RotationChecker {
+  readonly #history: RingHistory;
+  readonly #waiters = new Map<number, Waiter>();
+  /** When the token last arrived at each node. */
+  readonly #arrivedAt: number[];
+
+  constructor(history: RingHistory) {
+    this.#history = history;
+    this.#arrivedAt = new Array<number>(history.nodes).fill(-Infinity);
+  }
+
+  /** Checks the next event. */
+  check(event: RingEvent): Finding | null {
+    switch (event.event) {
+      case "asked":
+        this.#waiters.set(event.request, { asked: event, arrivals: this.#noArrivals() });
+        return null;
+      case "withdrawn":
+        this.#waiters.delete(event.request);
+        return null;
+      case "granted":
+        return this.#granted(event);
+      case "arrived":
+        this.#arrivedAt[event.node] = event.at;
+        return event.at < this.#history.settledAt ? null : this.#arrived(event.node, event.at);
+      case "ended":
+        return null;
+    }
+  }
+
+  #arrived(node: ProcessId, at: number): Finding | null {
+    for (const { asked, arrivals } of this.#waiters.values()) {
+      if (++arrivals[node]! < 2) continue;
+      const witness =
+        `the token arrived at node ${node} a second time at ${formatTime(at)}, while node ` +
+        `${asked.node} had been waiting for it since ${formatTime(asked.at)}`;
+      return findingAt({ node, at }, witness);
+    }
+    return null;
+  }
+
+  #granted({ request, node, at }: LockGranted): Finding | null {
+    const { asked } = this.#waiters.get(request)!;
+    this.#waiters.delete(request);
+    if (asked.at <= this.#arrivedAt[node]!) return null;
+    for (const { asked: other } of this.#waiters.values()) {
+      const since = Math.max(other.at, this.#history.settledAt);
+      if (other.node === node || since + this.#history.noticeMs >= asked.at) continue;
+      const witness = `node ${node} got the lock at ${formatTime(at)} for a request made at ` +
+        `${formatTime(asked.at)}, when the token was there and node ${other.node} had been ` +
+        `waiting for it since ${formatTime(other.at)}`;
+      return findingAt({ node, at }, witness);
+    }
+    return null;
+  }
+
+  #noArrivals(): number[] {
+    return new Array<number>(this.#history.nodes).fill(0);
+  }
+}
+
+function checkPace(history: RingHistory): RingViolation | null {
+  const finding = findDelay(history);
+  return finding === null ? null : { property: "pace", ...finding };
+}
+
+function formatFence(fence: number): string {
+  return fence.toLocaleString("en-US");
+}

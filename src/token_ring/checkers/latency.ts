@@ -1,0 +1,69 @@
+/** Checks a token ring's latencies against the bounds that follow from its network. */
+
+import { formatTime } from "../../history/violation_location.ts";
+import { type LockWait, lockWaits } from "../history/lock_waits.ts";
+import type { RingHistory } from "../history/ring_history.ts";
+import { type Finding, findingAt } from "./finding.ts";
+
+/** Finds a wait or a recovery that took too long, or elections that came too fast. */
+export function findDelay(history: RingHistory): Finding | null {
+  return findLongWait(history) ?? findSlowRecovery(history) ?? findElectionStorm(history);
+}
+
+/**
+ * On a healthy network, a request only waits for its `want` to arrive, for the token and a lease,
+ * and for other users of the lock.
+ */
+function findLongWait({ events, settledAt, bounds }: RingHistory): Finding | null {
+  const { noticeMs, hopMs, grantMs } = bounds;
+  for (const wait of lockWaits(events, settledAt)) {
+    const limitMs = noticeMs + wait.hops * hopMs + (wait.grants + 1) * grantMs;
+    if (wait.idleMs > limitMs) return findingAt(wait.asked, describe(wait, limitMs));
+  }
+  return null;
+}
+
+function describe({ asked, idleMs }: LockWait, limitMs: number): string {
+  return `node ${asked.node} asked for the lock at ${formatTime(asked.at)} and waited for ` +
+    `${formatTime(idleMs)} while it was free; the network explains only ${formatTime(limitMs)}`;
+}
+
+/** Finds a slow recovery from a crash of the token's owner, when there was no other fault. */
+function findSlowRecovery({ events, crashes, bounds: { repairMs } }: RingHistory): Finding | null {
+  for (const { node, at, calmUntil } of crashes) {
+    if (calmUntil < at + repairMs) continue;
+    const next = events.find((event) => event.event === "arrived" && event.at > at);
+    if (next !== undefined && next.at <= at + repairMs) continue;
+    const until = next === undefined ? "the end" : formatTime(next.at);
+    const witness =
+      `node ${node} crashed with the token at ${formatTime(at)}, and it wasn't replaced until ` +
+      `${until}, although there was no other fault`;
+    return findingAt({ node, at }, witness);
+  }
+  return null;
+}
+
+/**
+ * Finds epochs that advance too fast. Candidates that don't back off use up epochs, and no winner
+ * lasts.
+ */
+function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory): Finding | null {
+  if (campaigns === undefined) return null;
+  const { processes, pauseMs } = campaigns;
+  let epoch = 0;
+  let tokensCreated = 0;
+  for (const event of events) {
+    if (event.event !== "arrived" || event.epoch <= epoch) continue;
+    epoch = event.epoch;
+    tokensCreated++;
+    // The sender and the receiver of a superseded token may campaign without backing off.
+    const asked = 2 * tokensCreated + processes + nodes * event.at / pauseMs;
+    if (epoch <= asked) continue;
+    const witness =
+      `a token of epoch ${epoch} arrived at node ${event.node} at ${formatTime(event.at)}, but ` +
+      `candidates that back off can't have asked for more than ${Math.floor(asked)} epochs by ` +
+      "then";
+    return findingAt(event, witness);
+  }
+  return null;
+}

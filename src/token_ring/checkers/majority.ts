@@ -1,0 +1,86 @@
+/**
+ * Checks a token ring under a persistent fault that leaves a majority of its machines connected.
+ */
+
+import { formatTime } from "../../history/violation_location.ts";
+import type { Millis } from "../../base/process.ts";
+import type {
+  LockAsked,
+  PersistentFault,
+  RingEvent,
+  RingHistory,
+} from "../history/ring_history.ts";
+import { type Finding, findingAt } from "./finding.ts";
+
+/**
+ * Finds a way in which the minority disrupted the majority, or a node that misreports its quorum.
+ * Returns null if the run had no persistent fault.
+ */
+export function findDisruption({ events, persistentFault }: RingHistory): Finding | null {
+  if (persistentFault === undefined) return null;
+  return findBlocked(events, persistentFault) ?? findLostToken(events, persistentFault) ??
+    findWrongQuorum(persistentFault);
+}
+
+/** Finds a request in the majority that waited too long while the lock was free. */
+function findBlocked(events: readonly RingEvent[], fault: PersistentFault): Finding | null {
+  const { since, until, healthy, waitMs } = fault;
+  const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
+  const uses = new Set<number>();
+  let countedTo = since;
+  const countTo = (at: Millis) => {
+    const idleMs = uses.size === 0 ? Math.max(0, at - countedTo) : 0;
+    countedTo = Math.max(countedTo, at);
+    for (const wait of waiting.values()) {
+      wait.idleMs += idleMs;
+      if (wait.idleMs <= waitMs) continue;
+      const witness =
+        `node ${wait.asked.node} asked for the lock at ${formatTime(wait.asked.at)} and was ` +
+        `still waiting at ${formatTime(at)}, although the lock was free and nodes ` +
+        `${healthy.toSorted((one, other) => one - other).join(", ")} could reach each other`;
+      return findingAt(wait.asked, witness);
+    }
+    return null;
+  };
+  for (const event of events) {
+    if (event.at > until) break;
+    if (event.event === "arrived") continue;
+    const finding = countTo(event.at);
+    if (finding !== null) return finding;
+    if (event.event !== "asked") waiting.delete(event.request);
+    else if (healthy.includes(event.node)) waiting.set(event.request, { asked: event, idleMs: 0 });
+    if (event.event === "granted") uses.add(event.request);
+    if (event.event === "ended") uses.delete(event.request);
+  }
+  return countTo(until);
+}
+
+/**
+ * Finds a replaced token. By now each node has found out which members answer, so no token should
+ * be sent over a broken link.
+ */
+function findLostToken(
+  events: readonly RingEvent[],
+  { since, until }: PersistentFault,
+): Finding | null {
+  let epoch = 0;
+  for (const event of events) {
+    if (event.event !== "arrived" || event.epoch <= epoch || event.at > until) continue;
+    epoch = event.epoch;
+    if (event.at <= since) continue;
+    const witness =
+      `the token was replaced at ${formatTime(event.at)}, although the same links had been ` +
+      "cut long before";
+    return { witness };
+  }
+  return null;
+}
+
+function findWrongQuorum({ until, hasQuorum, reportsQuorum }: PersistentFault): Finding | null {
+  const node = hasQuorum.findIndex((has, node) => has !== reportsQuorum[node]);
+  if (node < 0) return null;
+  const witness =
+    `at ${formatTime(until)} node ${node} reported ${hasQuorum[node] ? "no" : "a"} quorum, ` +
+    `although it had long had ${hasQuorum[node] ? "" : "no "}two-way contact with a majority`;
+  return { witness };
+}

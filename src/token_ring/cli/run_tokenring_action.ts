@@ -1,0 +1,95 @@
+/**
+ * Runs `mpcomm tokenring ... start`, `lock` and `unlock`, which send a command to the running node.
+ */
+
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { printable } from "../../cli/quote.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { AwakeTimer } from "../host/awake_timer.ts";
+import { RejectedError } from "../../net/authenticator.ts";
+import { RingClient } from "../host/ring_client.ts";
+import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
+import type { RingCommand } from "../host/ring_lock.ts";
+import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
+import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
+import type { TokenringOptions } from "./tokenring_options.ts";
+import { describeNoQuorum, TokenringOutput } from "./tokenring_output.ts";
+
+/** Sends the command, waits until it has completed, and returns the exit code. */
+export async function runTokenringAction(
+  options: TokenringOptions,
+  command: RingCommand,
+  terminal: Terminal,
+): Promise<number> {
+  const { machines: path, name, lease, timeout } = options;
+  const machines = await loadMachines(path, (text) => terminal.warn(text));
+  const self = findNodeIndex(name, machines, "--name", path);
+  const node = await localNodeAddress({
+    machines,
+    self,
+    leaseMs: lease,
+    listen: await resolveListenAddress(options, machines[self]!, terminal),
+    authenticator: await createAuthenticator(options, terminal),
+  });
+  using output = new TokenringOutput(terminal, node.node);
+  await assertAcceptsCommands(node, command);
+  using signals = catchSignals();
+  // Closing the connection cancels a lock request.
+  const client = await RingClient.connect(node);
+  const stopped = Promise.withResolvers<number>();
+  let blocker = "";
+  const timer = new AwakeTimer(timeout ?? Infinity, () => {
+    output.refuse(command, `timed out while waiting for the lock${blocker}`);
+    stopped.resolve(EXIT_TIMEOUT);
+  });
+  void signals.untilStopped().then(() => stopped.resolve(signals.exitCode(1)));
+  const completed = client.command(command, {
+    busy(holder, fence) {
+      const summary = `${printable(holder)} has the lock (fence ${fence})`;
+      blocker = `: ${summary}`;
+      if (!options.try) return terminal.progress(`Waiting for the lock${blocker}`);
+      output.refuse(command, summary);
+      stopped.resolve(EXIT_BUSY);
+    },
+    quorum(hasQuorum, reached, machines, waitsFor) {
+      const noQuorum = describeNoQuorum(reached, machines, waitsFor);
+      blocker = hasQuorum ? "" : `: ${noQuorum}`;
+      if (!hasQuorum) terminal.warn(noQuorum);
+    },
+  }).then(({ isDone, summary, fence }) => {
+    terminal.progress("");
+    if (!isDone) output.refuse(command, summary);
+    else if (fence === null) output.ok(command, summary);
+    else output.locked(fence);
+    return isDone ? 0 : 1;
+  });
+  completed.catch(() => {}); // After a timeout or a signal, the error no longer matters.
+  try {
+    return await Promise.race([completed, stopped.promise]);
+  } finally {
+    timer.stop();
+    terminal.progress("");
+    client.close();
+  }
+}
+
+/** @throws {Error} if no running node accepts the command. */
+async function assertAcceptsCommands(node: RingNodeAddress, command: RingCommand): Promise<void> {
+  const client = await RingClient.connect(node).catch((error) => {
+    if (error.cause instanceof RejectedError) throw error;
+    const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
+    throw new Error(`${(error as Error).message}: run ${node.node} first${hint}`, { cause: error });
+  });
+  try {
+    const { takesCommands, isTemporary } = await client.status();
+    if (takesCommands) return;
+    throw new Error(
+      isTemporary
+        ? `${node.node} is only running for a lock -- COMMAND: start a node first`
+        : `${node.node} runs an earlier version of mpcomm: type ${command} in its own terminal`,
+    );
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Delayed acknowledgements of the token.
+ *
+ * Acknowledging every hop would double the messages, and each ack wakes a process that competes
+ * with the token's previous and next owners. But a node that gets the token back knows that it had
+ * arrived. So an ack is delayed by a few milliseconds, and only sent if the token hasn't come
+ * around again by then. The sender's retransmission timeout is longer than that.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { TokenAck } from "../protocol/messages.ts";
+
+/** A quarter of the token's retransmission timeout. */
+const ACK_DELAY_MS: Millis = 5;
+
+type Send = (to: ProcessId, ack: TokenAck) => void;
+
+/** The pending ack for one node. */
+interface PendingAck {
+  ack: TokenAck;
+  /** When the node's last token arrived. */
+  receivedAt: Millis;
+}
+
+export class DelayedAcks {
+  readonly #send: Send;
+  readonly #pending = new Map<ProcessId, PendingAck>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(send: Send) {
+    this.#send = send;
+  }
+
+  /** Schedules the ack for a token received from `to`. */
+  add(to: ProcessId, ack: TokenAck, now: Millis): void {
+    const pending = this.#pending.get(to);
+    if (pending === undefined) this.#pending.set(to, { ack, receivedAt: now });
+    else {
+      pending.ack = ack;
+      pending.receivedAt = now;
+    }
+    this.#timer ??= setTimeout(this.#onTimer, ACK_DELAY_MS);
+  }
+
+  /** Sends all pending acks. */
+  flush(): void {
+    this.close();
+    const all = [...this.#pending];
+    this.#pending.clear();
+    for (const [to, { ack }] of all) this.#send(to, ack);
+  }
+
+  /** Stops the timer. */
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  /** Sends the acks that are due. */
+  readonly #onTimer = (): void => {
+    const now = performance.now();
+    let next = Infinity;
+    for (const [to, { ack, receivedAt }] of this.#pending) {
+      const dueAt = receivedAt + ACK_DELAY_MS;
+      if (dueAt > now) next = Math.min(next, dueAt);
+      else {
+        this.#pending.delete(to);
+        this.#send(to, ack);
+      }
+    }
+    this.#timer = next === Infinity ? undefined : setTimeout(this.#onTimer, next - now);
+  };
+}

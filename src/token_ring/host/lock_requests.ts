@@ -1,0 +1,97 @@
+/** The lock requests at one node, and the notification of their listeners. */
+
+import type { CallbackQueue } from "../../os/callback_queue.ts";
+import type { Millis } from "../../base/process.ts";
+import type { LockRequest } from "../protocol/outbox.ts";
+import type { LockListener } from "./ring_lock.ts";
+
+interface Entry {
+  readonly listener: LockListener;
+  readonly since: Millis;
+  /** The fencing number, once granted. */
+  fence: number | null;
+}
+
+/** All requests that are waiting for the lock or holding it. */
+export class LockRequests {
+  readonly #events: CallbackQueue;
+  readonly #entries = new Map<LockRequest, Entry>();
+  #lastRequest: LockRequest = 0;
+
+  /** The number of grants, and their total waiting time. */
+  readonly counts = { grants: 0, waitedMs: 0 };
+
+  /** @param events Defers the calls to listeners. */
+  constructor(events: CallbackQueue) {
+    this.#events = events;
+  }
+
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
+  /** The number of waiting requests. */
+  get waiting(): number {
+    return [...this.#entries.values()].filter(({ fence }) => fence === null).length;
+  }
+
+  /** Whether a request holds the lock. */
+  get isGranted(): boolean {
+    return this.#entries.values().some(({ fence }) => fence !== null);
+  }
+
+  add(listener: LockListener): LockRequest {
+    this.#entries.set(++this.#lastRequest, { listener, since: performance.now(), fence: null });
+    return this.#lastRequest;
+  }
+
+  isWaiting(request: LockRequest): boolean {
+    return this.#entries.get(request)?.fence === null;
+  }
+
+  /** Removes a request. Returns whether it held the lock, or null if it was already removed. */
+  remove(request: LockRequest): boolean | null {
+    const entry = this.#entries.get(request);
+    this.#entries.delete(request);
+    return entry === undefined ? null : entry.fence !== null;
+  }
+
+  /** Cancels all requests, because the node is stopping. */
+  cancelAll(): void {
+    for (const request of this.#entries.keys()) this.lost(request, "the node is stopping");
+  }
+
+  granted(request: LockRequest, fence: number, until: Millis, node: string): void {
+    const entry = this.#entries.get(request);
+    if (entry === undefined) return;
+    entry.fence = fence;
+    this.counts.grants++;
+    this.counts.waitedMs += performance.now() - entry.since;
+    this.#events.add(() => entry.listener.granted(fence, until));
+    this.busy(node, fence);
+  }
+
+  extended(request: LockRequest, until: Millis): void {
+    const entry = this.#entries.get(request);
+    if (entry !== undefined) this.#events.add(() => entry.listener.extended(until));
+  }
+
+  lost(request: LockRequest, reason: string): void {
+    const listener = this.#entries.get(request)?.listener;
+    this.#entries.delete(request);
+    if (listener) this.#events.add(() => listener.lost(reason));
+  }
+
+  /** Notifies the waiting requests of the current holder. */
+  busy(holder: string, fence: number): void {
+    for (const entry of this.#entries.values()) {
+      if (entry.fence === null) this.#events.add(() => entry.listener.busy(holder, fence));
+    }
+  }
+
+  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
+    for (const { listener } of this.#entries.values()) {
+      this.#events.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
+    }
+  }
+}

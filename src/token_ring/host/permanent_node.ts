@@ -1,0 +1,107 @@
+/**
+ * Opens a permanent node. The temporary node of a `lock -- COMMAND` may be using the address; it is
+ * asked to hand it over, which it does once its command has exited.
+ */
+
+import { pause } from "../../os/pause.ts";
+import { identifyServer } from "../../net/identify_server.ts";
+import type { Millis } from "../../base/process.ts";
+import { RingClient } from "./ring_client.ts";
+import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
+import { isAddressInUse, RingNode } from "./ring_node.ts";
+import type { TokenRingHostOptions } from "./token_ring_host.ts";
+
+/** How long to wait before warning the user. */
+const WARNING_DELAY_MS: Millis = 1000;
+const RETRY_MS: Millis = 20;
+/** The polling interval for a process that doesn't support the handover. */
+const POLL_MS: Millis = 250;
+/**
+ * How often to retry while the port is taken but refuses connections, as when a process is starting
+ * or exiting.
+ */
+const MAX_TRIES = 100;
+
+/**
+ * Opens a permanent node as soon as its address is free. Returns null if stopped before that.
+ *
+ * @throws {Error} as {@linkcode RingNode.open}, and if the node is already running or another
+ * program has its port.
+ */
+export async function openPermanentNode(
+  options: TokenRingHostOptions,
+  stop: AbortSignal,
+): Promise<RingNode | null> {
+  const address = await localNodeAddress(options);
+  const reason =
+    "another process on this machine, such as a lock -- COMMAND, is using the address of " +
+    `${address.node}: this node takes part as soon as it is free`;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  try {
+    for (let tries = 0; !stop.aborted;) {
+      try {
+        return await RingNode.open(options);
+      } catch (error) {
+        if (!isAddressInUse(error)) throw error;
+        const owner = await probeOwner(address);
+        if (owner === "permanent") throw await withOwner(error as Error, address);
+        if (owner === "nobody" && ++tries >= MAX_TRIES) throw error;
+        if (owner !== "nobody") {
+          timer ??= setTimeout(
+            () => options.onEvent({ type: "warning", reason }),
+            WARNING_DELAY_MS,
+          );
+        }
+        if (owner === "temporary") await takeOver(address, stop);
+        await pause(owner === "unknown" ? POLL_MS : RETRY_MS, stop);
+      }
+    }
+    return null;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/**
+ * Returns what kind of process has the node's address. "unknown" means that it doesn't answer, is
+ * stopping, or runs an older release without `isTemporary`.
+ */
+async function probeOwner(
+  address: RingNodeAddress,
+): Promise<"nobody" | "temporary" | "permanent" | "unknown"> {
+  let client: RingClient;
+  try {
+    client = await RingClient.connect(address);
+  } catch {
+    return "nobody";
+  }
+  try {
+    const status = await client.tryStatus();
+    if (status?.isTemporary === undefined) return "unknown";
+    return status.isTemporary ? "temporary" : "permanent";
+  } catch {
+    return "permanent"; // Another program has the port.
+  } finally {
+    client.close();
+  }
+}
+
+/** Adds the program that has the address to the error, if it can be identified. */
+async function withOwner(
+  error: Error,
+  { address, authenticator }: RingNodeAddress,
+): Promise<Error> {
+  const found = await identifyServer(address, authenticator);
+  return found === null ? error : new Error(`${error.message} by ${found}`, { cause: error.cause });
+}
+
+/** Requests the handover, and waits until the address is free. */
+async function takeOver(address: RingNodeAddress, stop: AbortSignal): Promise<void> {
+  const client = await RingClient.connect(address).catch(() => null);
+  if (client === null) return;
+  const close = () => client.close();
+  stop.addEventListener("abort", close);
+  await client.takeOver();
+  stop.removeEventListener("abort", close);
+  client.close();
+}

@@ -1,0 +1,63 @@
+/**
+ * Detects that the machine was suspended. `performance.now()` and timers don't count that time, but
+ * the other nodes do, and a lease may have expired meanwhile.
+ *
+ * ```ts
+ * import { SleepDetector } from "./sleep_detector.ts";
+ *
+ * const detector = new SleepDetector();
+ * console.assert(detector.sleptMs() === 0);
+ * ```
+ */
+
+import { WallClock } from "../../os/wall_clock.ts";
+import type { Millis } from "../../base/process.ts";
+
+/**
+ * The uptime has whole seconds, so only a jump of at least this length can be attributed to a
+ * change of the wall clock. A shorter jump counts as sleep.
+ */
+const MIN_CLOCK_STEP_MS: Millis = 2000;
+
+/** The clocks to compare. Tests replace them. */
+export interface SleepClocks {
+  /** Jumps ahead of `performance.now()` when the machine sleeps or the clock is set. */
+  readonly wall: Pick<WallClock, "now" | "aheadMs">;
+  /** Seconds since boot, including sleep. */
+  readonly uptime: () => number;
+  readonly monotonic: () => Millis;
+}
+
+/** Compares the machine's clocks on each call, which takes less than a microsecond. */
+export class SleepDetector {
+  readonly #clocks: SleepClocks;
+  #aheadMs: Millis = 0;
+  /** How far the uptime is ahead of `performance.now()`. */
+  #uptimeAheadMs: Millis;
+
+  constructor(clocks: Partial<SleepClocks> = {}) {
+    this.#clocks = {
+      wall: clocks.wall ?? new WallClock(),
+      uptime: clocks.uptime ?? Deno.osUptime,
+      monotonic: clocks.monotonic ?? (() => performance.now()),
+    };
+    this.#uptimeAheadMs = this.#compareUptime();
+  }
+
+  /** Returns how long the machine has slept since the last call. */
+  sleptMs(): Millis {
+    const { wall } = this.#clocks;
+    wall.now();
+    const jumpMs = wall.aheadMs - this.#aheadMs;
+    if (jumpMs <= 0) return 0;
+    this.#aheadMs = wall.aheadMs;
+    const uptimeAheadMs = this.#compareUptime();
+    const grownMs = uptimeAheadMs - this.#uptimeAheadMs;
+    this.#uptimeAheadMs = uptimeAheadMs;
+    return jumpMs >= MIN_CLOCK_STEP_MS && grownMs < jumpMs / 2 ? 0 : jumpMs;
+  }
+
+  #compareUptime(): Millis {
+    return 1000 * this.#clocks.uptime() - this.#clocks.monotonic();
+  }
+}

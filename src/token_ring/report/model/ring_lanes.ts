@@ -1,0 +1,142 @@
+/**
+ * Lays out a token ring as timeline lanes: the lock above, the token below, and faults behind both.
+ * Doesn't use the DOM.
+ */
+
+import { formatInteger } from "../../../base/plural.ts";
+import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
+import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
+import {
+  bar,
+  type LaneBar,
+  type LaneItems,
+  type LaneMark,
+} from "../../../report/model/lanes/lane_items.ts";
+import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
+
+/** Positions in a lane, from 0 (top) to 1. */
+const USE = { top: 0.1, bottom: 0.58 } as const;
+const WAIT = { top: 0.26, bottom: 0.42 } as const;
+const TOKEN = { top: 0.64, bottom: 0.96 } as const;
+
+/** Returns everything that the timeline draws. */
+export function ringLanes(ring: RingReport): LaneItems {
+  const { nodes, faults, durationMs, visits, requests, healedAt, settledAt, focusAt } = ring;
+  const links = linkFaults(faults, nodes, durationMs);
+  const laneOf = (node: number) => node + links.lanes.length;
+  return {
+    lanes: [...links.lanes, ...nodes],
+    bars: [
+      ...processFaults(faults, nodes, laneOf, durationMs),
+      ...links.bars,
+      ...requests.items.flatMap((use) => lockBars(use, laneOf(use.node), ring)),
+      ...visits.items.map((visit, i) =>
+        tokenBar(visit, laneOf(visit.node), nodes, visits.items[i - 1]?.epoch !== visit.epoch)
+      ),
+    ],
+    marks: tokenMarks(visits.items, laneOf, nodes),
+    lines: [],
+    rules: [
+      ...phaseRules(healedAt, settledAt),
+      ...(focusAt === null ? [] : [{ at: focusAt, label: "✗ violation", isAlarm: true }]),
+    ],
+  };
+}
+
+/**
+ * Returns the bars for waiting for the lock and for holding it. Waits at one node can overlap, so
+ * they are translucent.
+ */
+function lockBars(use: LockRequest, lane: number, { nodes, durationMs }: RingReport): LaneBar[] {
+  const { node, requestedAt, grantedAt, endedAt, fence, isViolation } = use;
+  const color = processColor(node);
+  const until = grantedAt ?? endedAt ?? durationMs;
+  const wait = bar({
+    kind: "wait",
+    lane,
+    from: requestedAt,
+    to: until,
+    ...WAIT,
+    fill: color,
+    opacity: 0.35,
+    tip: `${nodes[node]} waited ${formatSpan(until - requestedAt)} for the lock` +
+      `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatAt(requestedAt)}`,
+  });
+  if (grantedAt === null) return [wait];
+  const to = endedAt ?? durationMs;
+  const number = formatInteger(fence ?? 0);
+  return [
+    wait,
+    bar({
+      kind: isViolation ? "wrong" : "use",
+      lane,
+      from: grantedAt,
+      to,
+      ...USE,
+      fill: color,
+      stroke: isViolation ? "var(--bad)" : "none",
+      label: `${isViolation ? "✗ " : ""}${number}`,
+      tip: `${nodes[node]} held the lock, fencing number ` +
+        `${number}${isViolation ? ": it should not have been granted" : ""}\n${
+          formatAt(grantedAt)
+        } ` +
+        `to ${formatAt(to)}`,
+    }),
+  ];
+}
+
+function tokenBar(
+  visit: TokenVisit,
+  lane: number,
+  nodes: readonly string[],
+  isLabelled: boolean,
+): LaneBar {
+  const { node, from, to, epoch, sequence } = visit;
+  return bar({
+    kind: `token ${epoch}`,
+    lane,
+    from,
+    to,
+    ...TOKEN,
+    fill: "var(--fg)",
+    opacity: 0.65,
+    label: isLabelled ? `epoch ${epoch}` : "",
+    labelColor: "var(--bg)",
+    tip: `${nodes[node]} had the token: epoch ${epoch}, hop ${sequence}\n` +
+      `${formatAt(from)} to ${formatAt(to)}`,
+  });
+}
+
+/** Marks where each token was created, and where it was last seen. */
+function tokenMarks(
+  visits: readonly TokenVisit[],
+  laneOf: (node: number) => number,
+  nodes: readonly string[],
+): LaneMark[] {
+  const y = (TOKEN.top + TOKEN.bottom) / 2;
+  const seenEpochs = new Set<number>();
+  return visits.flatMap(({ node, from, to, epoch, isLast }) => {
+    const lane = laneOf(node);
+    const isFirst = !seenEpochs.has(epoch);
+    seenEpochs.add(epoch);
+    const created: LaneMark = {
+      lane,
+      at: from,
+      y,
+      symbol: "diamond",
+      isFilled: true,
+      color: "var(--fg)",
+      tip: `a token of epoch ${epoch} at ${nodes[node]}\n${formatAt(from)}`,
+    };
+    const last: LaneMark = {
+      lane,
+      at: to,
+      y,
+      symbol: "times",
+      isFilled: false,
+      color: "var(--fg)",
+      tip: `the token of epoch ${epoch} was last seen at ${nodes[node]}\nuntil ${formatAt(to)}`,
+    };
+    return [...(isFirst ? [created] : []), ...(isLast ? [last] : [])];
+  });
+}

@@ -1,0 +1,81 @@
+/** Lists the steps of a token ring run for the stepper. Doesn't use the DOM. */
+
+import { formatInteger } from "../../../base/plural.ts";
+import { formatSpan } from "../../../report/model/formats.ts";
+import {
+  type LocatedViolation,
+  locateViolations,
+} from "../../../report/model/lanes/violation_marks.ts";
+import { simulationSteps } from "../../../report/model/steps/fault_steps.ts";
+import type { Step } from "../../../report/model/steps/step.ts";
+import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
+
+/** Returns the steps in time order. */
+export function ringSteps(ring: RingReport): Step[] {
+  const { nodes, visits, requests } = ring;
+  const protocolSteps = [
+    ...tokenSteps(visits.items, visits.first > 0, nodes),
+    ...requests.items.flatMap((use) => lockSteps(use, nodes)),
+  ];
+  return simulationSteps(ring, protocolSteps, ringViolations(ring), nodes);
+}
+
+/** Returns the violations that can be located on the timeline. */
+export function ringViolations({ run }: RingReport): LocatedViolation[] {
+  return locateViolations(run, []);
+}
+
+/**
+ * Returns a step for each arrival of the token.
+ *
+ * @param isPart Whether earlier visits were omitted.
+ */
+function tokenSteps(
+  visits: readonly TokenVisit[],
+  isPart: boolean,
+  nodes: readonly string[],
+): Step[] {
+  const last = new Map<number, TokenVisit>();
+  return visits.map((visit) => {
+    const { node, from: at, epoch, sequence } = visit;
+    const before = last.get(epoch);
+    last.set(epoch, visit);
+    if (before === undefined && !(isPart && visit === visits[0])) {
+      const text = `${nodes[node]} had a new token, of epoch ${epoch}`;
+      return { at, processes: [node], kind: "normal", text };
+    }
+    // If the hops aren't consecutive, this is a duplicate token, or one that was elsewhere in
+    // between.
+    const sender = before?.sequence === sequence - 1 ? before.node : node;
+    const from = sender === node ? "" : ` from ${nodes[sender]}`;
+    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${
+      formatInteger(sequence)
+    })`;
+    return { at, processes: [node, sender], kind: "routine", text };
+  });
+}
+
+/** Returns the steps of one lock request. */
+function lockSteps(
+  { node, requestedAt, grantedAt, endedAt, fence }: LockRequest,
+  nodes: readonly string[],
+): Step[] {
+  const name = nodes[node]!;
+  const step = (at: number | null, text: string): Step[] =>
+    at === null ? [] : [{ at, processes: [node], kind: "normal", text }];
+  if (grantedAt === null) {
+    return [
+      ...step(requestedAt, `${name} requested the lock`),
+      ...step(endedAt, `${name} stopped waiting for the lock`),
+    ];
+  }
+  const number = `fencing number ${formatInteger(fence ?? 0)}`;
+  return [
+    ...step(requestedAt, `${name} requested the lock`),
+    ...step(
+      grantedAt,
+      `${name} got the lock after ${formatSpan(grantedAt - requestedAt)}, with ${number}`,
+    ),
+    ...step(endedAt, `${name} stopped using the lock (${number})`),
+  ];
+}

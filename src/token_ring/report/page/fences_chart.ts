@@ -1,0 +1,182 @@
+/** A chart of how fencing numbers grew over the epochs of a ring. */
+
+import * as Plot from "@observablehq/plot";
+import { plural } from "../../../base/plural.ts";
+import {
+  formatAt,
+  formatCount,
+  formatOptionalAt,
+  formatSpan,
+  processColor,
+} from "../../../report/model/formats.ts";
+import { dropOverlapping } from "../../../report/model/lanes/lane_items.ts";
+import type { LockRequest, RingReport } from "../ring_report.ts";
+import { h } from "../../../report/page/elements.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { processLegend, processSymbol } from "../../../report/page/simulated/process_shapes.ts";
+
+const HEIGHT = 240;
+const MARGIN = { left: 100, right: 14 } as const;
+
+/** The maximum number of epochs to mark. */
+const EPOCHS_MAX = 16;
+/** The minimum distance between epoch labels. */
+const EPOCH_NAME_PX = 14;
+
+/** The distance between the fencing numbers of consecutive epochs. */
+const EPOCH_STEP = 1_000_000_000;
+
+/** A granted request. */
+interface Grant extends LockRequest {
+  readonly grantedAt: number;
+  readonly fence: number;
+  /**
+   * The rank among all fencing numbers, from 0. Epochs are a billion apart, so the chart shows only
+   * the order.
+   */
+  readonly rank: number;
+}
+
+export function fencesChart(ring: RingReport): Chart {
+  const { fences, grants } = collectGrants(ring);
+  return createChart({
+    title: "Fencing numbers",
+    description: `${plural(grants.length, "grant")} of the lock, each with a number that must be ` +
+      "higher than all earlier ones",
+    draw: (width) =>
+      Plot.plot({
+        width,
+        height: HEIGHT,
+        style: PLOT_STYLE,
+        marginLeft: MARGIN.left,
+        marginBottom: 40,
+        marginTop: 24,
+        marginRight: MARGIN.right,
+        x: { domain: [0, ring.durationMs / 1000], label: "time in seconds" },
+        y: {
+          grid: true,
+          label: "fencing number (evenly spaced)",
+          ticks: 5,
+          tickFormat: (rank: number) => fences[rank] === undefined ? "" : formatCount(fences[rank]),
+        },
+        marks: [...epochMarks(ring, width), ...grantMarks(grants, fences.length, ring, width)],
+      }),
+    legend: fences.length === 0 ? null : h(
+      "div",
+      {},
+      processLegend(ring.nodes),
+      h(
+        "p",
+        { class: "legend muted" },
+        explanation(fences, grants.some(({ isViolation }) => isViolation)),
+      ),
+    ),
+    table: () => grantTable(grants, ring.nodes),
+  });
+}
+
+/**
+ * Explains how fencing numbers are composed, with an example. A planted bug may produce other
+ * numbers.
+ */
+function explanation(fences: readonly number[], hasViolation: boolean): string {
+  const sample = fences.findLast((fence) => fence > EPOCH_STEP);
+  const example = sample === undefined
+    ? "; the numbers of this run are different"
+    : `: ${formatCount(sample)} is grant ${formatCount(sample % EPOCH_STEP)} of epoch ${
+      Math.floor(sample / EPOCH_STEP)
+    }`;
+  return `A fencing number is the epoch times ${formatCount(EPOCH_STEP)}, plus the number of the ` +
+    `grant in that epoch${example}. Each grant must have a higher number than all earlier ones. ` +
+    `The axis spaces the numbers evenly.${
+      hasViolation ? " Hollow: should not have been granted." : ""
+    }`;
+}
+
+/** Returns the grants in time order, and the distinct fencing numbers in ascending order. */
+function collectGrants({ requests }: RingReport): { fences: readonly number[]; grants: Grant[] } {
+  const granted = requests.items.flatMap((use) =>
+    use.grantedAt === null || use.fence === null
+      ? []
+      : [{ ...use, grantedAt: use.grantedAt, fence: use.fence }]
+  );
+  const fences = [...new Set(granted.map(({ fence }) => fence))].sort((a, b) => a - b);
+  const ranks = new Map(fences.map((fence, rank) => [fence, rank]));
+  const grants = granted.map((use) => ({ ...use, rank: ranks.get(use.fence)! }))
+    .sort((a, b) => a.grantedAt - b.grantedAt);
+  return { fences, grants };
+}
+
+function grantMarks(
+  grants: readonly Grant[],
+  count: number,
+  { nodes, durationMs }: RingReport,
+  width: number,
+): Plot.Markish[] {
+  const x = ({ grantedAt }: Grant) => grantedAt / 1000;
+  const color = ({ node, isViolation }: Grant) => isViolation ? "var(--bad)" : processColor(node);
+  const visible = dropOverlapping(grants, (grant) => ({
+    x: grant.grantedAt * width / durationMs,
+    y: grant.rank * HEIGHT / count,
+    styleKey: `${grant.node} ${grant.isViolation}`,
+  }));
+  return [
+    Plot.line(grants, { x, y: "rank", stroke: "var(--line)", curve: "step-after" }),
+    Plot.dot(visible, {
+      x,
+      y: "rank",
+      r: 3.5,
+      tip: true,
+      // A violating grant is hollow, and its thick outline makes it larger.
+      fill: (grant: Grant) => grant.isViolation ? "var(--bg)" : color(grant),
+      stroke: color,
+      strokeWidth: ({ isViolation }: Grant) => isViolation ? 2.5 : 1,
+      symbol: ({ node }: Grant) => processSymbol(node),
+      title: ({ node, fence, grantedAt }) =>
+        `${nodes[node]}: fencing number ${formatCount(fence)}\n${formatAt(grantedAt)}`,
+    }),
+  ];
+}
+
+/** Marks when the token of each epoch was first seen. */
+function epochMarks({ visits: { items }, durationMs }: RingReport, width: number): Plot.Markish[] {
+  const first = new Map<number, number>();
+  for (const { epoch, from } of items) if (!first.has(epoch)) first.set(epoch, from);
+  const epochs = [...first].map(([epoch, from]) => ({ epoch, from })).slice(0, EPOCHS_MAX);
+  const x = ({ from }: { readonly from: number }) => from / 1000;
+  const namePxMs = EPOCH_NAME_PX * durationMs / (width - MARGIN.left - MARGIN.right);
+  let nextFrom = -Infinity;
+  const labelled = epochs.filter(({ from }) => {
+    if (from < nextFrom) return false;
+    nextFrom = from + namePxMs;
+    return true;
+  });
+  return [
+    Plot.ruleX(epochs, { x, stroke: "var(--line)", strokeDasharray: "4 3" }),
+    Plot.text(labelled, {
+      x,
+      text: ({ epoch }) => `epoch ${epoch}`,
+      frameAnchor: "top",
+      lineAnchor: "top",
+      rotate: -90,
+      textAnchor: "end",
+      dx: 3,
+      fill: "var(--muted)",
+    }),
+  ];
+}
+
+function grantTable(grants: readonly Grant[], nodes: readonly string[]): HTMLElement {
+  return dataTable(
+    "Grants of the lock",
+    ["fencing number", "node", "requested", "granted", "waited", "released"],
+    grants.map(({ fence, node, requestedAt, grantedAt, endedAt }) => [
+      formatCount(fence),
+      nodes[node]!,
+      formatAt(requestedAt),
+      formatAt(grantedAt),
+      formatSpan(grantedAt - requestedAt),
+      formatOptionalAt(endedAt),
+    ]),
+  );
+}

@@ -1,0 +1,78 @@
+/** A chart of how long lock requests waited. */
+
+import { plural } from "../../../base/plural.ts";
+import { formatAt, formatSpan } from "../../../report/model/formats.ts";
+import type { LockRequest, RingReport } from "../ring_report.ts";
+import { h } from "../../../report/page/elements.ts";
+import { type Chart, dataTable } from "../../../report/page/chart.ts";
+import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
+import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
+
+/** A request and its waiting time, whatever the outcome. */
+interface Wait extends LockRequest {
+  readonly waitedMs: number;
+}
+
+export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
+  const waits = requests.items.map((use) => ({
+    ...use,
+    waitedMs: (use.grantedAt ?? use.endedAt ?? durationMs) - use.requestedAt,
+  }));
+  const granted = waits.filter(({ grantedAt }) => grantedAt !== null);
+  const medianWait = formatSpan(median(granted.map(({ waitedMs }) => waitedMs)));
+  return durationsChart({
+    title: "Waiting time for the lock",
+    durationMs,
+    xLabel: "requested at, in seconds",
+    yLabel: "waited, in milliseconds",
+    description:
+      `${plural(granted.length, "request")} granted, ${waits.length - granted.length} not; ` +
+      `median waiting time ${medianWait}`,
+    durations: waits.map((wait) => toDuration(wait, nodes)),
+    legend: h(
+      "div",
+      {},
+      processLegend(nodes),
+      createLegend([
+        { icon: ICONS.dot, text: "filled: got the lock" },
+        { icon: ICONS.circle, text: "hollow: cancelled, or still waiting at the end" },
+      ]),
+    ),
+    table: () =>
+      dataTable(
+        "Waiting times",
+        ["node", "requests", "granted", "longest wait", "median wait"],
+        nodes.map((name, node) => [name, ...statsRow(waits.filter((wait) => wait.node === node))]),
+      ),
+  });
+}
+
+function toDuration(
+  { node, requestedAt, grantedAt, waitedMs }: Wait,
+  nodes: readonly string[],
+): Duration {
+  const isGranted = grantedAt !== null;
+  return {
+    at: requestedAt,
+    tookMs: waitedMs,
+    shape: node,
+    isFilled: isGranted,
+    tip: `${nodes[node]}: ${isGranted ? "got the lock" : "didn't get the lock"} after ` +
+      `${formatSpan(waitedMs)}\nrequested at ${formatAt(requestedAt)}`,
+  };
+}
+
+function statsRow(waits: readonly Wait[]): string[] {
+  const granted = waits.filter(({ grantedAt }) => grantedAt !== null)
+    .map(({ waitedMs }) => waitedMs);
+  const counts = [String(waits.length), String(granted.length)];
+  if (granted.length === 0) return [...counts, "–", "–"];
+  const longest = granted.reduce((a, b) => Math.max(a, b));
+  return [...counts, formatSpan(longest), formatSpan(median(granted))];
+}
+
+function median(values: readonly number[]): number {
+  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+}

@@ -1,0 +1,217 @@
+/** Injects the random faults of a simulated token ring. */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import {
+  drawBrokenPair,
+  type Fault,
+  type Link,
+  scheduleFaults,
+} from "../../simulation/simulator/fault_schedule.ts";
+import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
+import type { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import type { RingWorld } from "./ring_world.ts";
+import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+
+/** A crash or pause happens within this many steps. */
+const FAULT_STEPS_MAX = 12;
+
+/** The longest time until a node has looked up the new address of a silent node. */
+const LOOK_UP_MAX_MS: Millis = 4000;
+
+/**
+ * How a node is cut off. `deaf`: it can't receive. `mute`: it can't send. `late`: it first receives
+ * late for a while, and then can't send.
+ */
+const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
+
+/** Crashes and pauses nodes, and cuts the links between them. */
+export class RingFaultInjector {
+  readonly #world: RingWorld;
+  readonly #nodes: readonly SimulatedRingNode[];
+  readonly #network: SimulatedNetwork;
+  readonly #random: Random;
+
+  constructor(
+    world: RingWorld,
+    nodes: readonly SimulatedRingNode[],
+    network: SimulatedNetwork,
+    random: Random,
+  ) {
+    this.#world = world;
+    this.#nodes = nodes;
+    this.#network = network;
+    this.#random = random;
+  }
+
+  /** Schedules all random faults of the run. */
+  schedule(): void {
+    const { options: { nodes, faults, faultPeriodMs }, time } = this.#world;
+    // Crashes and pauses are scheduled below, because here they can occur in the middle of a turn.
+    const network = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
+    for (const fault of scheduleFaults(network, nodes, faultPeriodMs, this.#random)) {
+      time.at(fault.at / 1000, () => this.#startFault(fault));
+      time.at(fault.end / 1000, () => this.#recover(fault));
+    }
+    this.scheduleRandomly(faults.crashes, () => this.#crash(this.#randomNode()));
+    this.scheduleRandomly(faults.holderCrashes, () => this.#crash(this.pickHolder()));
+    this.scheduleRandomly(faults.pauses, () => this.pause(this.#randomNode(), this.#drawSteps()));
+    this.scheduleRandomly(
+      faults.holderPauses,
+      () => this.pause(this.pickHolder(), this.#drawSteps()),
+    );
+    this.scheduleRandomly(faults.holderCuts, () => this.#cutOff(this.pickHolder()));
+    this.scheduleRandomly(faults.linkCuts, () => this.#cutLink());
+    this.scheduleRandomly(faults.leaves, () => this.leave(this.#randomNode()));
+    this.scheduleRandomly(faults.sleeps, () => this.#sleep(this.pickHolder()));
+    this.scheduleRandomly(faults.moves, () => this.#move(this.#randomNode()));
+  }
+
+  /** Schedules a fault `count` times, at random times in the fault period. */
+  scheduleRandomly(count: number, inject: () => void): void {
+    const { time, options: { faultPeriodMs } } = this.#world;
+    for (let i = 0; i < count; i++) {
+      time.at(this.#random.between(0, faultPeriodMs), () => {
+        if (!this.#world.isHealed) inject();
+      });
+    }
+  }
+
+  #startFault(fault: Fault): void {
+    if (fault.kind === "partition") this.#cut(fault.links, fault.end / 1000);
+    else if (fault.kind === "clog") this.#clog(fault.links, fault.end);
+  }
+
+  /** Clogs end by themselves. */
+  #recover(fault: Fault): void {
+    if (fault.kind === "partition") this.#restore(fault.links);
+  }
+
+  // --- nodes
+
+  #randomNode(): ProcessId {
+    return this.#random.below(this.#nodes.length);
+  }
+
+  /** Returns a node that believes it holds the token, or else any node. */
+  pickHolder(): ProcessId {
+    const holders = this.#nodes.filter(({ isOwner }) => isOwner);
+    if (holders.length === 0) return this.#randomNode();
+    return holders[this.#random.below(holders.length)]!.self;
+  }
+
+  #crash(self: ProcessId): void {
+    this.#nodes[self]!.crash(this.#drawSteps());
+  }
+
+  /** Pauses a node after `steps` steps. */
+  pause(self: ProcessId, steps: number): void {
+    const { options: { faults, leaseMs }, counts, time } = this.#world;
+    const node = this.#nodes[self]!;
+    const spanMs = this.#random.between(0, faults.pauseMaxMs);
+    counts.paused++;
+    if (node.users.some(({ isHolding }) => isHolding) && spanMs > leaseMs) counts.pausedHolding++;
+    node.pause(steps);
+    time.after(spanMs, () => node.resume());
+  }
+
+  /** Suspends the machine, which stops its clock. */
+  #sleep(self: ProcessId): void {
+    const node = this.#nodes[self]!;
+    if (node.isAsleep || !node.isUp) return;
+    const { pauseMaxMs } = this.#world.options.faults;
+    node.sleep(this.#random.between(0, pauseMaxMs), this.#random.chance(0.7));
+  }
+
+  /**
+   * Restarts a node at a new address. It reaches the others immediately, but each of them sends to
+   * the old address for a while.
+   */
+  #move(self: ProcessId): void {
+    const node = this.#nodes[self]!;
+    if (!node.isUp || node.isAsleep) return;
+    this.#world.counts.moved++;
+    node.crash(0);
+    for (const { to: other } of this.linksFrom(self)) {
+      this.cutFor([{ from: other, to: self }], this.#random.between(0, LOOK_UP_MAX_MS));
+    }
+  }
+
+  /** Makes a node leave gracefully. */
+  leave(self: ProcessId): void {
+    const node = this.#nodes[self]!;
+    if (!node.isUp) return;
+    for (const user of node.users) user.leave();
+    node.leave();
+  }
+
+  /** Draws the number of steps until a fault hits. Half of the faults hit between turns. */
+  #drawSteps(): number {
+    return this.#random.chance(0.5) ? 0 : this.#random.below(FAULT_STEPS_MAX);
+  }
+
+  // --- links
+
+  /** Cuts a node off, immediately or after delaying its incoming messages for a while. */
+  #cutOff(self: ProcessId): void {
+    const { options: { leaseMs }, time } = this.#world;
+    const mode = CUT_MODES[this.#random.below(CUT_MODES.length)]!;
+    const links = this.linksOf(self).filter(({ from }) =>
+      mode === "both" || (from === self) === (mode !== "deaf")
+    );
+    const lateMs = mode === "late" ? this.#random.between(0, leaseMs) : 0;
+    if (mode === "late") {
+      this.clogFor(this.linksOf(self).filter(({ to }) => to === self), lateMs);
+    }
+    time.after(this.#random.between(0, lateMs), () => this.#cutForRandomTime(links));
+  }
+
+  #cutLink(): void {
+    const { nodes } = this.#world.options;
+    if (nodes >= 2) this.#cutForRandomTime(drawBrokenPair(nodes, this.#random));
+  }
+
+  #cutForRandomTime(links: readonly Link[]): void {
+    this.cutFor(links, this.#random.between(0, this.#world.options.faults.partitionMaxMs));
+  }
+
+  /** Cuts links for `spanMs`, but not beyond the fault period. */
+  cutFor(links: readonly Link[], spanMs: Millis): void {
+    const { options: { faultPeriodMs }, time, isHealed } = this.#world;
+    if (isHealed) return;
+    const endMs = Math.min(faultPeriodMs, time.nowMs + spanMs);
+    this.#cut(links, endMs);
+    time.at(endMs, () => this.#restore(links));
+  }
+
+  #cut(links: readonly Link[], endMs: Millis): void {
+    this.#world.counts.partitions++;
+    this.#world.spans.addLinkFault("cut", links, endMs);
+    for (const { from, to } of links) this.#network.cut(from, to);
+  }
+
+  #restore(links: readonly Link[]): void {
+    for (const { from, to } of links) this.#network.join(from, to);
+  }
+
+  /** Holds back the datagrams on these links for `spanMs`. */
+  clogFor(links: readonly Link[], spanMs: Millis): void {
+    this.#clog(links, Math.round((this.#world.time.nowMs + spanMs) * 1000));
+  }
+
+  #clog(links: readonly Link[], endMicros: number): void {
+    this.#world.spans.addLinkFault("clog", links, endMicros / 1000);
+    for (const { from, to } of links) this.#network.clog(from, to, endMicros);
+  }
+
+  /** Returns the links to and from all other nodes. */
+  linksOf(self: ProcessId): Link[] {
+    return this.linksFrom(self).flatMap((link) => [link, { from: link.to, to: self }]);
+  }
+
+  /** Returns the links to all other nodes. */
+  linksFrom(self: ProcessId): Link[] {
+    const others = [...this.#nodes.keys()].filter((node) => node !== self);
+    return others.map((to) => ({ from: self, to }));
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * A fault that lasts until everything heals: a minority of the machines can't send, can't receive,
+ * or has lost some of its links. The remaining majority must keep granting the lock.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
+import type { PersistentFault } from "../history/ring_history.ts";
+import { majorityOf } from "../protocol/ring_options.ts";
+import { isBenignNetwork } from "./ring_bounds.ts";
+import type { RingWorld } from "./ring_world.ts";
+import type { RingFaultInjector } from "./ring_fault_injector.ts";
+import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+
+/**
+ * The ring has adapted to the fault after this many leases. A holder may lose its lease, its
+ * supporters' promises must then expire, the token may be lost in flight, and each node must check
+ * its quorum.
+ */
+const ADAPTATION_LEASES = 8;
+
+/** After that, a request in the majority waits no longer than this while the lock is free. */
+const WAIT_LEASES = 3;
+
+/**
+ * The fault of one machine. `deaf`: it can't receive. `mute`: it can't send. `patchy`: each of its
+ * links may be cut, in either direction. `link`: one direction of one link is cut.
+ */
+const MODES = ["deaf", "deaf", "deaf", "mute", "patchy", "link", "link"] as const;
+
+/** Cuts the links, and records the nodes' state just before healing. */
+export class RingMinorityFault {
+  readonly #world: RingWorld;
+  readonly #nodes: readonly SimulatedRingNode[];
+  readonly #injector: RingFaultInjector;
+  readonly #random: Random;
+  #links: readonly Link[] = [];
+  #healthy: readonly ProcessId[] = [];
+  /** When the fault started; null if it hasn't, or if the ring had no token by then. */
+  #startedAt: Millis | null = null;
+
+  constructor(
+    world: RingWorld,
+    nodes: readonly SimulatedRingNode[],
+    injector: RingFaultInjector,
+    random: Random,
+  ) {
+    this.#world = world;
+    this.#nodes = nodes;
+    this.#injector = injector;
+    this.#random = random;
+  }
+
+  /** Schedules the fault, if the run has one. */
+  schedule(): void {
+    const { time, options: { nodes, faults: { oneWayMs }, faultPeriodMs } } = this.#world;
+    if (oneWayMs === 0 || nodes < 3) return;
+    time.at(Math.max(0, faultPeriodMs - oneWayMs), () => this.#start());
+  }
+
+  /**
+   * Returns the checkers' input, just before healing; null if other faults left no time to check.
+   */
+  outcome(): PersistentFault | null {
+    const { time, spans, options } = this.#world;
+    const startedAt = this.#startedAt;
+    if (startedAt === null || !isBenignNetwork(options)) return null;
+    const others = spans.all.filter(({ links }) => links !== this.#links);
+    const calmAt = Math.max(startedAt, ...others.map(({ end }) => end ?? Infinity));
+    const since = calmAt + ADAPTATION_LEASES * options.leaseMs;
+    if (since >= time.nowMs) return null;
+    return {
+      since,
+      until: time.nowMs,
+      healthy: this.#healthy,
+      waitMs: WAIT_LEASES * options.leaseMs,
+      hasQuorum: this.#nodes.map(({ self }) => this.#hasQuorum(self)),
+      reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.isCutOff === false),
+    };
+  }
+
+  #start(): void {
+    const { time, counts, options: { nodes, faults, leaseMs } } = this.#world;
+    const count = 1 + this.#random.below(nodes - majorityOf(nodes));
+    const drawn = chooseSome(nodes, nodes, this.#random);
+    const order = this.#random.chance(0.35)
+      ? [...new Set([this.#injector.pickHolder(), ...drawn])]
+      : drawn;
+    this.#healthy = order.slice(count);
+    this.#links = order.slice(0, count).flatMap((node) => this.#drawLinks(node));
+    this.#injector.cutFor(this.#links, faults.oneWayMs);
+    counts.lastingFaults++;
+    if (this.#nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
+      this.#startedAt = time.nowMs;
+    }
+    if (this.#random.chance(0.3)) return;
+    time.after(this.#random.between(1.2, 2) * leaseMs, () => this.#pauseHolder());
+  }
+
+  /** Makes the token seem lost while a node that can't receive is already requesting votes. */
+  #pauseHolder(): void {
+    const { time, counts, isHealed, options: { leaseMs } } = this.#world;
+    if (isHealed) return;
+    const node = this.#nodes[this.#injector.pickHolder()]!;
+    counts.paused++;
+    node.pause();
+    time.after(this.#random.between(1, 2) * leaseMs, () => node.resume());
+  }
+
+  #drawLinks(node: ProcessId): Link[] {
+    const mode = MODES[this.#random.below(MODES.length)]!;
+    const links = this.#injector.linksOf(node);
+    if (mode === "link") return [links[this.#random.below(links.length)]!];
+    return links.filter(({ to }) =>
+      mode === "patchy" ? this.#random.chance(0.35) : (to === node) === (mode === "deaf")
+    );
+  }
+
+  /** Returns whether a machine has two-way contact with a majority. */
+  #hasQuorum(node: ProcessId): boolean {
+    const lost = this.#links.filter(({ from, to }) => from === node || to === node)
+      .map(({ from, to }) => from === node ? to : from);
+    const size = this.#nodes.length;
+    return size - new Set(lost).size >= majorityOf(size);
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Targeted faults: combinations of faults that hit the few nodes on which the ring depends, at the
+ * worst moment. Independent random faults would almost never coincide like this.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
+import { majorityOf } from "../protocol/ring_options.ts";
+import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
+import type { RingFaultInjector } from "./ring_fault_injector.ts";
+import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+
+/**
+ * The time that a ring has to recover from losing the first node that it elects after an outage.
+ */
+export const POST_OUTAGE_CRASH_LEASES = 6;
+
+export class RingTargetedFaults {
+  readonly #world: RingWorld;
+  readonly #nodes: readonly SimulatedRingNode[];
+  readonly #injector: RingFaultInjector;
+  readonly #random: Random;
+  /** The trigger that the next targeted fault waits for; null if none is armed. */
+  #armedTrigger: Trigger | null = null;
+  /**
+   * When the outage started whose first elected node will crash until healing; null if no such
+   * crash is pending.
+   */
+  #outageStartedAt: Millis | null = null;
+  /** The nodes that stay down until everything heals. */
+  readonly #downUntilHealed = new Set<ProcessId>();
+  /**
+   * Maps the last supporter of a holder to that holder, which is isolated once the supporter exits.
+   */
+  readonly #holderBySupporter = new Map<ProcessId, ProcessId>();
+
+  constructor(
+    world: RingWorld,
+    nodes: readonly SimulatedRingNode[],
+    injector: RingFaultInjector,
+    random: Random,
+  ) {
+    this.#world = world;
+    this.#nodes = nodes;
+    this.#injector = injector;
+    this.#random = random;
+  }
+
+  schedule(): void {
+    const { nodes, faults } = this.#world.options;
+    if (nodes < 2) return;
+    if (faults.outageMs > 0) this.#scheduleOutage();
+    this.#injector.scheduleRandomly(faults.targetedFaults, () => this.#armTrigger());
+    if (nodes >= 3) {
+      this.#injector.scheduleRandomly(faults.quorumRestarts, () => this.#restartInBareQuorum());
+    }
+  }
+
+  // --- after an outage
+
+  /**
+   * Cuts all links until everything heals, or until shortly before. In the second case the ring
+   * then loses the first node that it elects, and state left over from the outage must not delay
+   * the recovery.
+   */
+  #scheduleOutage(): void {
+    const { time, options: { faults: { outageMs }, faultPeriodMs, leaseMs } } = this.#world;
+    const crashesWinner = this.#random.chance(0.7);
+    const endMs = faultPeriodMs - (crashesWinner ? POST_OUTAGE_CRASH_LEASES * leaseMs : 0);
+    time.at(Math.max(0, endMs - outageMs), () => {
+      // The outgoing links of all nodes include every link once.
+      this.#injector.cutFor(
+        this.#nodes.flatMap(({ self }) => this.#injector.linksFrom(self)),
+        outageMs,
+      );
+      if (!crashesWinner) return;
+      this.#outageStartedAt = time.nowMs;
+      // Otherwise the holder could keep the token, and there would be no election.
+      this.#nodes[this.#injector.pickHolder()]!.crash(0);
+    });
+  }
+
+  #crashElectionWinner(node: SimulatedRingNode, since: Millis): void {
+    this.#outageStartedAt = null;
+    this.#world.counts.ambushed++;
+    this.#world.tokenLost(node.self, since);
+    this.#downUntilHealed.add(node.self);
+    node.crash(0);
+  }
+
+  // --- at a trigger
+
+  #armTrigger(): void {
+    const trigger = TRIGGERS[this.#random.below(TRIGGERS.length)]!;
+    this.#armedTrigger = trigger;
+    if (trigger === "arrival") return;
+    // Force an election. Two nodes that can't reach each other may both become candidates.
+    const [one, other] = chooseSome(this.#nodes.length, 2, this.#random) as [ProcessId, ProcessId];
+    this.#injector.cutFor(linksBetween(one, [other]), this.#drawLeases(2, 6));
+    this.#nodes[this.#injector.pickHolder()]!.crash(0);
+  }
+
+  /**
+   * Called right after a node has reached a trigger, before its next step. `partner` is the node
+   * that it voted for, or that passed it the token.
+   */
+  onTrigger(trigger: Trigger, node: SimulatedRingNode, partner: ProcessId | null): void {
+    if (this.#world.isHealed) return;
+    if (trigger === "victory" && this.#outageStartedAt !== null) {
+      return this.#crashElectionWinner(node, this.#outageStartedAt);
+    }
+    if (this.#armedTrigger !== trigger) return;
+    this.#armedTrigger = null;
+    this.#world.counts.ambushed++;
+    // The node may complete one more step.
+    const steps = this.#random.below(2);
+    if (this.#random.chance(0.7)) node.crash(steps);
+    else this.#injector.pause(node.self, steps);
+    if (partner === null || partner === node.self || this.#random.chance(0.3)) return;
+    // Keep the other nodes from learning what this node did for its partner.
+    this.#injector.cutFor(this.#injector.linksFrom(partner), this.#drawLeases(1, 3));
+  }
+
+  // --- around the lock
+
+  /**
+   * Leaves the lock holder with a bare majority of supporters. Then one of them restarts, and the
+   * holder is cut off from all others.
+   */
+  #restartInBareQuorum(): void {
+    const { time, options: { nodes } } = this.#world;
+    const user = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
+    const holder = user?.self ?? this.#injector.pickHolder();
+    const others = chooseSome(nodes, nodes, this.#random).filter((node) => node !== holder);
+    const supporters = others.splice(0, majorityOf(nodes) - 1);
+    const spanMs = this.#drawLeases(0.8, 2);
+    this.#injector.cutFor(linksBetween(holder, others), spanMs + this.#drawLeases(0.5, 1.5));
+    time.after(spanMs, () => {
+      if (this.#world.isHealed) return;
+      if (this.#random.chance(0.3)) return this.#delayAnswers(holder);
+      const last = supporters[0]!;
+      this.#holderBySupporter.set(last, holder);
+      if (this.#random.chance(0.5)) this.#injector.leave(last);
+      else this.#nodes[last]!.crash(0);
+    });
+  }
+
+  /**
+   * Lets the holder's last renewal request arrive immediately, but delays the answers until its
+   * lease has almost expired.
+   */
+  #delayAnswers(holder: ProcessId): void {
+    const outgoing = this.#injector.linksFrom(holder);
+    const incoming = outgoing.map(({ from, to }) => ({ from: to, to: from }));
+    this.#injector.clogFor(incoming, this.#drawLeases(0.6, 0.8));
+    this.#world.time.after(this.#drawLeases(0, 0.3), () => {
+      this.#injector.cutFor(outgoing, this.#drawLeases(1, 2.5));
+    });
+  }
+
+  /** Called when a node's process has exited. */
+  onExit(node: ProcessId): void {
+    const holder = this.#holderBySupporter.get(node);
+    if (holder === undefined) return;
+    this.#holderBySupporter.delete(node);
+    this.#injector.cutFor(this.#injector.linksOf(holder), this.#drawLeases(0.5, 2));
+  }
+
+  /** Returns whether an exited node stays down until everything heals. */
+  staysDown(node: ProcessId): boolean {
+    return this.#downUntilHealed.has(node);
+  }
+
+  #drawLeases(min: number, max: number): Millis {
+    return this.#random.between(min, max) * this.#world.options.leaseMs;
+  }
+}
+
+/** Returns the links between one node and each of the others, in both directions. */
+function linksBetween(node: ProcessId, others: readonly ProcessId[]): Link[] {
+  return others.flatMap((other) => [{ from: node, to: other }, { from: other, to: node }]);
+}

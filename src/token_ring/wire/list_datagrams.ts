@@ -1,0 +1,120 @@
+/**
+ * The datagrams in which nodes exchange the machine lists from their files, as specified in
+ * docs/PROTOCOL.md. A long list is split over several datagrams.
+ */
+
+import type { Millis, ProcessId } from "../../base/process.ts";
+import { type Address, formatAddress, readAddress } from "../../base/address.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import { type Codec, DATAGRAM_VERSION, table, Tuple } from "../../codec/tuples.ts";
+import { boolean, integer, invalidField, number, text } from "../../codec/validation.ts";
+import { MAX_NODES } from "../protocol/messages.ts";
+import { MAX_WAIT_MS } from "./ring_datagrams.ts";
+
+/** The kind of these datagrams. It doesn't overlap with `RingDatagramKind`. */
+export const LIST_KIND = 26;
+
+/** A line of a machines file. */
+export interface RingMachine {
+  readonly name: string;
+  /** The address of both its UDP and its TCP port. */
+  readonly address: Address;
+}
+
+/** The configuration that the nodes of a ring must agree on. */
+export interface RingConfig {
+  /** In any order. */
+  readonly machines: readonly RingMachine[];
+  readonly leaseMs: Millis;
+}
+
+/** A part of a list, possibly empty. */
+export interface RingListPart {
+  /** Identifies the list. */
+  readonly group: number;
+  /** The sender's number in the list. */
+  readonly from: ProcessId;
+  readonly leaseMs: Millis;
+  /** Whether the sender requests the receiver's list. */
+  readonly isQuestion: boolean;
+  /** The number of machines in the whole list. */
+  readonly size: number;
+  /** The number of the first machine in this part. */
+  readonly first: ProcessId;
+  readonly machines: readonly RingMachine[];
+  /**
+   * How long ago the sender first had a quorum, if it has one now. Older releases drop a part with
+   * this field.
+   */
+  readonly ageMs?: Millis;
+}
+
+/** Small enough, even when encrypted, for any path that carries the ring's other datagrams. */
+const MAX_PART_BYTES = 1184;
+/** The encoding overhead of a part, and of each machine. */
+const PART_BYTES = 64;
+const MACHINE_BYTES = 5;
+
+const hostAndPort: Codec<Address> = {
+  write: formatAddress,
+  read(value, field) {
+    const address = typeof value === "string" ? readAddress(value) : null;
+    if (address === null) throw invalidField(field, "HOST:PORT");
+    return address;
+  },
+};
+const row = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
+const nodeIndex = integer(0, MAX_NODES - 1);
+const part = new Tuple<Omit<RingListPart, "ageMs">>({
+  group: integer(0, Number.MAX_SAFE_INTEGER),
+  from: nodeIndex,
+  leaseMs: number(0, MAX_WAIT_MS),
+  isQuestion: boolean,
+  size: integer(1, MAX_NODES),
+  first: nodeIndex,
+  machines: table(row, MAX_NODES),
+});
+const age = number(0, Number.MAX_SAFE_INTEGER);
+/** Format version and kind. */
+const HEADER_ELEMENTS = 2;
+
+/** Encodes a part into a new buffer. */
+export function encodeListPart(value: RingListPart): Uint8Array {
+  const elements = part.write(value, [DATAGRAM_VERSION, LIST_KIND]);
+  return encodeValue(value.ageMs === undefined ? elements : [...elements, value.ageMs]).slice();
+}
+
+/** Decodes a part. Returns null for any other datagram. */
+export function decodeListPart(bytes: Uint8Array): RingListPart | null {
+  try {
+    const value = decodeValue(bytes);
+    const length = HEADER_ELEMENTS + part.length;
+    if (!Array.isArray(value) || value.length < length || value.length > length + 1) return null;
+    if (value[0] !== DATAGRAM_VERSION || value[1] !== LIST_KIND) return null;
+    const read = part.read(value, HEADER_ELEMENTS);
+    if (read.from >= read.size || read.first + read.machines.length > read.size) return null;
+    return value.length === length ? read : { ...read, ageMs: age(value[length], "ageMs") };
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof TypeError) return null;
+    throw error;
+  }
+}
+
+/** Splits a list into parts that fit into datagrams. */
+export function splitList(
+  machines: readonly RingMachine[],
+): Pick<RingListPart, "first" | "machines">[] {
+  const parts: { first: number; machines: RingMachine[] }[] = [];
+  let bytesLeft = 0;
+  for (const [first, machine] of machines.entries()) {
+    const { name, address } = machine;
+    const bytes = new TextEncoder().encode(name + formatAddress(address)).length + MACHINE_BYTES;
+    if (bytes > bytesLeft) {
+      parts.push({ first, machines: [] });
+      bytesLeft = MAX_PART_BYTES - PART_BYTES;
+    }
+    parts.at(-1)!.machines.push(machine);
+    bytesLeft -= bytes;
+  }
+  return parts;
+}

@@ -1,0 +1,64 @@
+/**
+ * Lets nodes interoperate whose files list the same machines in different orders.
+ *
+ * A node's number is its index in a list, so each datagram names the list whose numbers it uses. A
+ * node starts with its own list, and answers each peer in the list that the peer used last. The
+ * protocol only ever sees local numbers.
+ */
+
+import type { ProcessId } from "../../base/process.ts";
+import {
+  type RingDatagramOptions,
+  RingDatagrams,
+  type RingDecodeResult,
+} from "./ring_datagrams.ts";
+
+/** One codec for each known order of the machines. */
+export class RingCodecs {
+  readonly #options: RingDatagramOptions;
+  readonly #own: RingDatagrams;
+  /** The node's own codec, followed by the others, most recently learned first. */
+  #known: readonly RingDatagrams[];
+  /** The codec that each peer used last. */
+  readonly #lastUsed: RingDatagrams[];
+
+  constructor(options: RingDatagramOptions) {
+    this.#options = options;
+    this.#own = new RingDatagrams(options);
+    this.#known = [this.#own];
+    this.#lastUsed = Array.from({ length: options.size }, () => this.#own);
+  }
+
+  /** Returns whether datagrams that use this list can be decoded. */
+  knows(group: number): boolean {
+    return this.#known.some((datagrams) => datagrams.group === group);
+  }
+
+  /** Returns the codec for sending to a node. */
+  codecFor(node: ProcessId): RingDatagrams {
+    return this.#lastUsed[node]!;
+  }
+
+  /**
+   * Adds the list that `node` uses.
+   *
+   * @param numbers Each node's number in that list.
+   */
+  learn(group: number, numbers: readonly ProcessId[], node: ProcessId): void {
+    const datagrams = new RingDatagrams({ ...this.#options, group, numbers });
+    // No more lists than nodes can be in use at a time.
+    this.#known = [this.#own, datagrams, ...this.#known.slice(1)].slice(0, this.#options.size + 1);
+    if (node !== this.#options.self) this.#lastUsed[node] = datagrams;
+  }
+
+  /** Decodes a datagram. Returns "other ring" if its list is unknown. */
+  decode(bytes: Uint8Array): RingDecodeResult {
+    for (const datagrams of this.#known) {
+      const reading = datagrams.decode(bytes);
+      if (reading === "other ring") continue;
+      if (reading !== "malformed") this.#lastUsed[reading.from] = datagrams;
+      return reading;
+    }
+    return "other ring";
+  }
+}

@@ -1,0 +1,218 @@
+import assert from "node:assert/strict";
+import type { Streams } from "../../../src/cli/terminal/streams.ts";
+import {
+  MAX_QUEUED_BYTES,
+  Terminal,
+  type TerminalOptions,
+} from "../../../src/cli/terminal/terminal.ts";
+
+/** The most bytes that the reader accepts per write. */
+const PARTIAL_BYTES = 3000;
+
+type Name = "stdout" | "stderr";
+
+/** Streams whose reader stalls until the test releases it. */
+class SlowStreams implements Streams {
+  /** What has been read. */
+  readonly read = { stdout: "", stderr: "" };
+  /** Both together, as a person sees them on one terminal. */
+  screen = "";
+  /** The size of each write. */
+  readonly sizes: number[] = [];
+  readonly #reading: Record<Name, PromiseWithResolvers<void>> = {
+    stdout: Promise.withResolvers(),
+    stderr: Promise.withResolvers(),
+  };
+  readonly stdin = { isTerminal: () => false, read: () => Promise.resolve(null) };
+  readonly stdout;
+  readonly stderr;
+  readonly #merged: boolean | undefined;
+
+  /** `merged` says whether both streams are the same, as far as that is known. */
+  constructor(merged?: boolean, { terminals = false } = {}) {
+    this.#merged = merged;
+    this.stdout = this.#sink("stdout", terminals);
+    this.stderr = this.#sink("stderr", terminals);
+  }
+
+  isMerged(): boolean | undefined {
+    return this.#merged;
+  }
+
+  /** Resumes reading. */
+  open(...names: Name[]): void {
+    for (const name of names) this.#reading[name].resolve();
+  }
+
+  /** The other end is closed. */
+  break(name: Name, error: Error): void {
+    this.#reading[name].promise.catch(() => {});
+    this.#reading[name].reject(error);
+  }
+
+  #sink(name: Name, isTerminal: boolean) {
+    return {
+      isTerminal: () => isTerminal,
+      writeSync: (): number => assert.fail("This would stop the whole program"),
+      write: async (bytes: Uint8Array) => {
+        await this.#reading[name].promise;
+        const taken = bytes.length < 2 ** 20 ? Math.min(PARTIAL_BYTES, bytes.length) : bytes.length;
+        const text = new TextDecoder().decode(bytes.subarray(0, taken));
+        this.read[name] += text;
+        this.screen += text;
+        this.sizes.push(bytes.length);
+        return taken;
+      },
+    };
+  }
+}
+
+function terminalOn(streams: Streams, options: Partial<TerminalOptions> = {}): Terminal {
+  return new Terminal({ command: "m", color: false, streams, ...options });
+}
+
+Deno.test("output for a stalled reader arrives later, in order on both streams", async () => {
+  for (const merged of [true, undefined]) {
+    const streams = new SlowStreams(merged);
+    const terminal = terminalOn(streams);
+    const expected: string[] = [];
+    for (let i = 0; i < 2000; i++) {
+      if (i % 3 === 0) terminal.notice(`notice ${i}`);
+      else terminal.print(`line ${i}`);
+      expected.push(`${i % 3 === 0 ? "notice" : "line"} ${i}\n`);
+    }
+    assert.equal(streams.screen, "");
+    assert.equal(await terminal.drain(0), false);
+    streams.open("stdout", "stderr");
+    assert.equal(await terminal.drain(), true);
+    assert.equal(streams.screen, expected.join(""));
+  }
+});
+
+Deno.test("a stalled pipe doesn't block the other one", async () => {
+  for (const [read, other] of [["stdout", "stderr"], ["stderr", "stdout"]] as const) {
+    const streams = new SlowStreams(false);
+    const terminal = terminalOn(streams);
+    streams.open(read);
+    terminal.print("result");
+    terminal.notice("notice");
+    await terminal.drain(0);
+    assert.deepEqual(streams.read, {
+      [read]: read === "stdout" ? "result\n" : "notice\n",
+      [other]: "",
+    });
+  }
+});
+
+Deno.test("writes are batched at line boundaries, and a long text is written by itself", async () => {
+  const streams = new SlowStreams(false);
+  streams.open("stdout");
+  const terminal = terminalOn(streams);
+  for (let i = 0; i < 100; i++) terminal.print("x".repeat(99));
+  terminal.print("y".repeat(9999));
+  await terminal.drain();
+  // The first is written immediately; 40 of the others fit into one atomic pipe write. Writes are
+  // partial.
+  assert.deepEqual(streams.sizes, [100, 4000, 1000, 4000, 1000, 1900, 10_000, 7000, 4000, 1000]);
+});
+
+Deno.test("rapid writes are batched, and awaited writes aren't delayed", async () => {
+  const streams = new SlowStreams(false);
+  streams.open("stdout");
+  const terminal = terminalOn(streams);
+  for (let i = 0; i < 1000; i++) {
+    terminal.print("x");
+    await terminal.drain();
+  }
+  assert.equal(streams.sizes.length, 1000);
+  for (let i = 0; i < 1000; i++) {
+    terminal.print("x");
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  await terminal.drain();
+  assert.ok(streams.sizes.length < 1600, `${streams.sizes.length} writes`);
+});
+
+for (const json of [true, false]) {
+  const how = json ? "an event" : "a line";
+  Deno.test(`with a full queue, lines are dropped, and ${how} reports how many`, async () => {
+    const streams = new SlowStreams(false);
+    const terminal = terminalOn(streams, { json });
+    const line = "x".repeat(2 ** 20);
+    const print = (text: string) => json ? terminal.event({ text }) : terminal.print(text);
+    const fitting = MAX_QUEUED_BYTES / 2 ** 20;
+    for (let i = 0; i < fitting + 3; i++) print(line);
+    terminal.write("one\ntwo\n");
+    streams.open("stdout");
+    await terminal.drain();
+    print("after that");
+    await terminal.drain();
+    const lines = streams.read.stdout.split("\n");
+    const [omitted, last, end] = lines.slice(fitting);
+    assert.ok(lines.slice(0, fitting).every((each) => each.includes(line)));
+    assert.equal(
+      omitted,
+      json ? '{"event":"omitted","lines":5}' : "[5 lines dropped: the output wasn't being read]",
+    );
+    assert.deepEqual([last, end], [json ? '{"text":"after that"}' : "after that", ""]);
+  });
+}
+
+Deno.test("a command that applies backpressure loses nothing", async () => {
+  const streams = new SlowStreams(false);
+  const terminal = terminalOn(streams);
+  const stop = new AbortController();
+  terminal.print("x".repeat(MAX_QUEUED_BYTES));
+  const room = terminal.waitForRoom(stop.signal);
+  stop.abort();
+  await room; // An aborted caller doesn't wait.
+  streams.open("stdout");
+  await terminal.waitForRoom(new AbortController().signal);
+  terminal.print("all");
+  await terminal.drain();
+  assert.equal(streams.read.stdout.length, MAX_QUEUED_BYTES + "\nall\n".length);
+});
+
+Deno.test("a reader that closes late still determines the exit code", async () => {
+  for (const [watches, code] of [[true, 141], [false, 0]] as const) {
+    const streams = new SlowStreams(false);
+    const terminal = terminalOn(streams);
+    if (watches) assert.ok(!terminal.closed.aborted);
+    terminal.print("lost");
+    terminal.print("lost too");
+    streams.break("stdout", new Deno.errors.BrokenPipe("Broken pipe"));
+    assert.equal(await terminal.drain(), true);
+    assert.deepEqual([terminal.exitCode(0), terminal.exitCode(130)], [code, 130]);
+  }
+});
+
+Deno.test("a full disk is reported once, to the next caller that prints or drains", async () => {
+  for (const next of ["print", "wait"]) {
+    const streams = new SlowStreams(false);
+    const terminal = terminalOn(streams);
+    terminal.print("lost");
+    streams.break("stdout", new Error("No space left on device"));
+    await new Promise((resolve) => setImmediate(resolve));
+    const message = { message: "No space left on device" };
+    if (next === "print") assert.throws(() => terminal.print("lost"), message);
+    else await assert.rejects(terminal.drain(), message);
+    terminal.error("the disk is full");
+    streams.open("stderr");
+    await terminal.drain();
+    assert.equal(streams.read.stderr, "m: the disk is full\n");
+  }
+});
+
+Deno.test("an action runs in order between two writes", async () => {
+  const streams = new SlowStreams(true, { terminals: true });
+  const terminal = terminalOn(streams);
+  const seen: string[] = [];
+  terminal.runInOrder(() => seen.push(streams.screen));
+  terminal.print("one");
+  terminal.runInOrder(() => seen.push(streams.screen));
+  terminal.print("two");
+  assert.deepEqual(seen, [""]);
+  streams.open("stdout");
+  await terminal.drain();
+  assert.deepEqual([seen, streams.screen], [["", "one\n"], "one\ntwo\n"]);
+});

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { UNSUPPORTED_ON_WINDOWS } from "../../src/cli/windows.ts";
+import { ioTest } from "../permissions.ts";
+import { refuses } from "./run_here.ts";
+
+/** A command line of each form. None of the files exists, because the refusal comes first. */
+const COMMAND_LINES = {
+  "lab --inventory": "lab --inventory hosts.txt",
+  "deploy": "deploy --inventory hosts.txt",
+  "test": "test echo -- ./node",
+  "tokenring lock -- COMMAND": "tokenring --machines ring.txt --name a lock -- true",
+  "member --socket FILE": "member --members group.txt --name a --socket a.sock",
+};
+
+ioTest("What can't work on Windows is refused there in one line", async () => {
+  assert.deepEqual(Object.keys(COMMAND_LINES), Object.keys(UNSUPPORTED_ON_WINDOWS));
+  const build = Object.getOwnPropertyDescriptor(Deno, "build")!;
+  Object.defineProperty(Deno, "build", { value: { ...Deno.build, os: "windows" } });
+  try {
+    for (const [form, line] of Object.entries(COMMAND_LINES)) {
+      await refuses(line.split(" "), new RegExp(`'${form}' needs .* on Windows: use WSL`));
+    }
+  } finally {
+    Object.defineProperty(Deno, "build", build);
+  }
+});
+
+ioTest("The README lists what is refused on Windows", async () => {
+  const readme = await Deno.readTextFile(new URL("../../README.md", import.meta.url));
+  const [section] = /^#+ Windows\n[^#]*/m.exec(readme)!;
+  const rows = Array.from(section.matchAll(/^\| `(.+)` +\| (.+?) +\|$/gm), (row) => row.slice(1));
+  assert.deepEqual(rows, Object.entries(UNSUPPORTED_ON_WINDOWS));
+});

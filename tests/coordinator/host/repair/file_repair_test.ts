@@ -1,0 +1,341 @@
+/**
+ * Damages stores in many ways, and compares the results of a check and a repair with what a
+ * coordinator then reads.
+ */
+
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { gunzipSync } from "node:zlib";
+import { Random } from "../../../../src/base/random.ts";
+import { checkFile } from "../../../../src/coordinator/host/repair/file_check.ts";
+import { repairFile } from "../../../../src/coordinator/host/repair/file_repair.ts";
+import { isIntact, type LostData } from "../../../../src/coordinator/host/repair/findings.ts";
+import { PAGE_BYTES } from "../../../../src/coordinator/host/repair/sqlite_wal.ts";
+import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { MAX_DELETIONS } from "../../../../src/persistent/protocol/store_history.ts";
+import { ioTest, optionalEnv } from "../../../permissions.ts";
+import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { UNWATCHED } from "../copy/stores.ts";
+import {
+  addMessages,
+  away,
+  type Contents,
+  contentsOf,
+  copyReleasedStore,
+  type Damage,
+  filesIn,
+  makeStore,
+  randomBytes,
+  truncations,
+  zeroedPages,
+} from "./damaged_stores.ts";
+
+/** Set DAMAGE_ROUNDS for a longer campaign. */
+const ROUNDS = Number(optionalEnv("DAMAGE_ROUNDS") ?? 1);
+
+function withStore(name: string, test: (path: string, folder: string) => Promise<void>): void {
+  ioTest(`repair: ${name}`, async () => {
+    using folder = new TemporaryFolder();
+    await test(`${folder}/group.db`, `${folder}`);
+  });
+}
+
+function execute(path: string, sql: string): void {
+  using db = new DatabaseSync(path);
+  db.exec(sql);
+}
+
+/** Checks and repairs the store, which once had `before`. Returns what was lost; null if it is whole, or
+ * nothing can be saved. */
+async function judge(path: string, before: Contents): Promise<readonly LostData[] | null> {
+  const folder = path.slice(0, path.lastIndexOf("/"));
+  const files = filesIn(folder);
+  const { findings } = await checkFile(path, UNWATCHED);
+  assert.deepEqual(filesIn(folder), files, "a check changes nothing");
+  const { result, findings: saved, original } = await repairFile(path, UNWATCHED);
+  const kinds = (lost: readonly LostData[]) => lost.map((loss) => "ids" in loss ? loss.what : loss);
+  assert.deepEqual([kinds(saved.lost), saved.messages], [kinds(findings.lost), findings.messages]);
+  if (result !== "repaired") {
+    assert.deepEqual(filesIn(folder), files);
+    assert.ok(isIntact(findings) || findings.state === null);
+    if (result === "whole") assert.deepEqual(contentsOf(path), before);
+    return null;
+  }
+  assert.equal(filesIn(folder).get(original!.slice(folder.length + 1)), files.get("group.db"));
+  const again = (await checkFile(path, UNWATCHED)).findings;
+  assert.deepEqual([again.problems, again.lost], [[], []], "a repaired store is whole");
+  const after = contentsOf(path);
+  assert.deepEqual([after.messages.length, after.answers.length], [saved.messages, saved.answers]);
+  assertAccountedFor(before, after, saved.lost);
+  return saved.lost;
+}
+
+/** Nothing is invented, and whatever is missing is listed and recorded. */
+function assertAccountedFor(before: Contents, after: Contents, lost: readonly LostData[]): void {
+  const has = (what: LostData["what"]) => lost.some((loss) => loss.what === what);
+  const saved = new Map(after.messages.map((message) => [message.seq, message]));
+  const neededAfter = Math.min(...before.members.map(({ cursor }) => cursor));
+  for (const message of before.messages) {
+    const { seq } = message;
+    const covers = ({ first, last }: { first: number; last: number }) =>
+      first <= seq && seq <= last;
+    if (saved.has(seq)) assert.deepEqual(saved.get(seq), message);
+    else if (seq > after.lastSeq) assert.ok(has("end"), `message ${seq} is gone`);
+    else if (seq > neededAfter) {
+      assert.ok(lost.some((loss) => loss.what === "messages" && covers(loss)), `${seq} is gone`);
+      assert.ok(after.history.deletions.some(covers));
+    }
+    saved.delete(seq);
+  }
+  assert.deepEqual([...saved.keys()], []);
+
+  const records = new Map(before.members.map((record) => [record.id, record]));
+  for (const { id, session, address, cursor } of after.members) {
+    const record = records.get(id)!;
+    assert.deepEqual([session, address], [record.session, record.address]);
+    assert.equal(cursor, Math.min(record.cursor, after.lastSeq));
+  }
+  assert.ok(after.members.length === before.members.length || has("members") || has("end"));
+
+  const answers = new Map(before.answers.map(({ request, seq }) => [request, seq]));
+  for (const { request, seq } of after.answers) assert.equal(answers.get(request), seq);
+  assert.ok(after.answers.length === answers.size || has("answers") || has("end"));
+
+  if (!has("history") && !has("end")) assert.deepEqual(after.history.epochs, before.history.epochs);
+  const isRestore = has("end") || has("members");
+  assert.equal(after.history.restores.length, Number(isRestore));
+  if (!has("name")) assert.equal(after.history.restores[0]?.store ?? after.store, before.store);
+}
+
+/** Returns how many of the damaged stores were repaired. */
+async function campaign(path: string, damages: (whole: Uint8Array) => Iterable<Damage>) {
+  const whole = Deno.readFileSync(path);
+  const before = contentsOf(path);
+  let repaired = 0;
+  for (const [name, bytes] of damages(whole)) {
+    using folder = new TemporaryFolder();
+    Deno.writeFileSync(`${folder}/group.db`, bytes);
+    const lost = await judge(`${folder}/group.db`, before).catch((cause) => {
+      throw new Error(name, { cause });
+    });
+    if (lost !== null) repaired++;
+  }
+  return repaired;
+}
+
+withStore("each page is zeroed, alone or with the next ones", async (path) => {
+  makeStore(path, 120);
+  assert.ok(await campaign(path, (whole) => zeroedPages(whole, 1)) > 25);
+  for (let count = 2; count < 3 + Math.min(ROUNDS - 1, 8); count++) {
+    assert.ok(await campaign(path, (whole) => zeroedPages(whole, count, ROUNDS > 1 ? 1 : 3)) > 8);
+  }
+});
+
+withStore("the file is cut off anywhere", async (path) => {
+  makeStore(path);
+  assert.ok(await campaign(path, (whole) => truncations(whole, Math.ceil(6144 / ROUNDS))) > 15);
+});
+
+withStore("random bytes are changed", async (path) => {
+  makeStore(path, 120);
+  assert.ok(await campaign(path, (whole) => randomBytes(whole, new Random(48), 60 * ROUNDS)) > 20);
+});
+
+for (const format of [1, 2] as const) {
+  withStore(
+    `a store of format ${format} is whole, or loses only the damaged page`,
+    async (path) => {
+      copyReleasedStore(format, path);
+      const whole = Deno.readFileSync(path);
+      assert.equal((await repairFile(path, UNWATCHED)).result, "whole");
+      assert.deepEqual(Deno.readFileSync(path), whole);
+      // Without checksums, only damage to the structure shows: these are b-tree pages.
+      const isTree = (_: Damage, i: number) =>
+        i === 0 || [5, 10, 13].includes(whole[i * PAGE_BYTES]!);
+      assert.ok(
+        await campaign(path, () => zeroedPages(whole, 1).filter(isTree).take(12 * ROUNDS)) > 3,
+      );
+    },
+  );
+}
+
+for (
+  const [what, page, lost] of [
+    ["the header and the schema", 1, []],
+    ["the pointer map", 2, []],
+    ["the store's name", 3, []],
+    ["the root of the messages", 5, [{ what: "end", after: 150, upTo: 150 }]],
+  ] as const
+) {
+  withStore(`all messages are saved without ${what}`, async (path) => {
+    makeStore(path);
+    const before = contentsOf(path);
+    Deno.writeFileSync(
+      path,
+      Deno.readFileSync(path).fill(7, (page - 1) * PAGE_BYTES, page * PAGE_BYTES),
+    );
+    assert.deepEqual(await judge(path, before), lost);
+    assert.deepEqual(contentsOf(path).messages, before.messages);
+  });
+}
+
+withStore("a changed byte in a payload is never delivered", async (path) => {
+  makeStore(path);
+  const before = contentsOf(path);
+  const text = new TextDecoder("latin1").decode(Deno.readFileSync(path));
+  const bytes = Deno.readFileSync(path);
+  for (const { index } of text.matchAll(/message 77;/g)) bytes[index]!++;
+  Deno.writeFileSync(path, bytes);
+  assert.throws(() => contentsOf(path), /the store is damaged.*coordinator check --repair/);
+  assert.deepEqual(await judge(path, before), [{ what: "messages", first: 77, last: 77 }]);
+});
+
+for (
+  const [sql, lost] of [
+    ["DELETE FROM message_pages WHERE seq <= 30", [{ what: "messages", first: 21, last: 30 }]],
+    ["DELETE FROM message_pages WHERE seq IN (40, 41)", [{
+      what: "messages",
+      first: 40,
+      last: 41,
+    }]],
+    ["DELETE FROM message_pages WHERE seq > 147", [{ what: "end", after: 147, upTo: 150 }]],
+    ["DELETE FROM answer_pages WHERE n IN (40, 41)", [{ what: "answers", count: 2 }]],
+    ["DELETE FROM history", [{ what: "history" }]],
+    ["DELETE FROM store", []],
+    [
+      "UPDATE members SET cursor = 30 WHERE id = 'ben'",
+      [{ what: "members", ids: ["ben"], hasUnknown: false }],
+    ],
+  ] as const
+) {
+  withStore(`SQLite finds nothing wrong after ${sql}`, async (path) => {
+    makeStore(path);
+    const before = contentsOf(path);
+    execute(path, sql);
+    assert.deepEqual(await judge(path, before), lost);
+  });
+}
+
+withStore("a dropped table is a loss", async (path) => {
+  makeStore(path);
+  const before = contentsOf(path);
+  execute(path, "DROP TABLE members");
+  assert.ok((await judge(path, before))!.some(({ what }) => what === "members"));
+});
+
+withStore("more gaps than a history has room for lose no other message", async (path) => {
+  makeStore(path);
+  const before = contentsOf(path);
+  execute(path, "DELETE FROM message_pages WHERE seq % 2 = 1 AND seq > 11");
+  assert.ok((await judge(path, before))!.length > MAX_DELETIONS);
+  assert.equal(contentsOf(path).messages.length, 71);
+});
+
+/** Leaves the files of a crash, with the messages 151 to 160 in the WAL. Returns what they have. */
+function crash(path: string, suffixes = ["", "-wal"]): Contents {
+  const running = `${path}.running`;
+  makeStore(running);
+  {
+    using log = SqliteMessageLog.open(running);
+    addMessages(log, 10);
+    for (const suffix of suffixes) Deno.copyFileSync(running + suffix, path + suffix);
+  }
+  return contentsOf(running);
+}
+
+withStore("a store is whole after a crash, even if that tears the last commit", async (path) => {
+  const before = crash(path, ["", "-wal", "-shm"]);
+  const wal = Deno.readFileSync(`${path}-wal`);
+  Deno.writeFileSync(`${path}-wal`, wal.slice().fill(0, -5000, -4500));
+  assert.ok(isIntact((await checkFile(path, UNWATCHED)).findings));
+  Deno.writeFileSync(`${path}-wal`, wal);
+  assert.equal(await judge(path, before), null);
+});
+
+withStore("the WAL is saved if the header of the main file is damaged", async (path) => {
+  const before = crash(path);
+  Deno.writeFileSync(path, Deno.readFileSync(path).fill(0, 0, 100));
+  assert.deepEqual(await judge(path, before), []);
+});
+
+for (const offset of [0, 30_000]) {
+  withStore(`commits are saved after damage at byte ${offset} of the WAL`, async (path) => {
+    const before = crash(path);
+    Deno.writeFileSync(`${path}-wal`, Deno.readFileSync(`${path}-wal`).fill(7, offset, offset + 9));
+    assert.deepEqual(await judge(path, before), [{ what: "end", after: 160, upTo: 160 }]);
+    assert.ok(Deno.statSync(`${path}.damaged-wal`).isFile);
+  });
+}
+
+withStore("a copy without its WAL continues from the main file", async (path) => {
+  const before = crash(path);
+  rmSync(`${path}-wal`);
+  assert.deepEqual(await judge(path, before), [{ what: "end", after: 150, upTo: 150 }]);
+});
+
+for (const release of ["b6ae84b", "9f4620cf"]) {
+  withStore(
+    `a store of ${release} is whole after a crash, but not without its WAL`,
+    async (path) => {
+      const copy = (suffix: string) => {
+        const url = `../../../released/persistent/${release}/group.db${suffix}.gz`;
+        Deno.writeFileSync(
+          path + suffix,
+          gunzipSync(Deno.readFileSync(new URL(url, import.meta.url))),
+        );
+      };
+      copy("");
+      const { lost } = (await checkFile(path, UNWATCHED)).findings;
+      assert.deepEqual(lost, [{ what: "end", after: 0, upTo: 0 }]);
+      copy("-wal");
+      assert.ok(isIntact((await checkFile(path, UNWATCHED)).findings));
+    },
+  );
+}
+
+withStore("any text that a client may send matches its checksum", async (path) => {
+  {
+    using log = SqliteMessageLog.open(path);
+    log.saveMember({ ...away("é\ud800", 0), session: "\ufeffa\udc00" });
+    log.commit();
+  }
+  const before = contentsOf(path);
+  execute(path, "DELETE FROM store");
+  assert.deepEqual(await judge(path, before), []);
+});
+
+withStore("one that fails or is stopped changes nothing", async (path, folder) => {
+  makeStore(path);
+  execute(path, "DELETE FROM message_pages WHERE seq = 40");
+  const files = filesIn(folder);
+  const stop = new AbortController();
+  const onProgress = (step: string) => step === "copied" && stop.abort();
+  await assert.rejects(repairFile(path, { signal: stop.signal, onProgress }), /abort/i);
+  assert.deepEqual(filesIn(folder), files);
+
+  using log = SqliteMessageLog.open(path);
+  await assert.rejects(repairFile(path, UNWATCHED), /another process is using this store/);
+  addMessages(log, 1);
+});
+
+withStore("one that can't rename its file puts the WAL back", async (path, folder) => {
+  crash(path);
+  Deno.writeFileSync(path, Deno.readFileSync(path).fill(0, 0, 100));
+  assert.throws(() => contentsOf(path), /if it was one, `mpcomm coordinator check --repair \S+`/);
+  const files = filesIn(folder);
+  const { rename } = Deno;
+  using undo = new DisposableStack();
+  undo.defer(() => Deno.rename = rename);
+  Deno.rename = () => Promise.reject(new Error("No space left on device"));
+  await assert.rejects(repairFile(path, UNWATCHED), /no space left/i);
+  assert.deepEqual(filesIn(folder), files);
+});
+
+withStore("an earlier damaged file isn't overwritten", async (path) => {
+  makeStore(path);
+  for (const suffix of [".damaged", ".damaged.2"]) {
+    execute(path, "DELETE FROM store");
+    assert.equal((await repairFile(path, UNWATCHED)).original, Deno.realPathSync(path) + suffix);
+  }
+});

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { RELAY_MARK } from "../../../../src/net/relay_frames.ts";
+import { END_MARK } from "../../../../src/lab/host/supervisor/supervisor.ts";
+import {
+  type SupervisedConnection,
+  SupervisedProcess,
+} from "../../../../src/lab/host/supervisor/supervised_process.ts";
+
+const PART_BYTES = 2 ** 20;
+const PARTS = 200;
+
+/** A connection over which a process sends many large parts, and ends. */
+function connection(): SupervisedConnection {
+  const mark = new TextEncoder().encode(`${RELAY_MARK}\n`);
+  const end = new TextEncoder().encode(`${END_MARK}0 ${PARTS * PART_BYTES}\n`);
+  const session = {
+    stdin: new WritableStream<Uint8Array>(),
+    stdout: ReadableStream.from((function* () {
+      yield mark;
+      for (let i = 0; i < PARTS; i++) yield new Uint8Array(PART_BYTES);
+    })()),
+    stderr: ReadableStream.from([mark, end]),
+    status: Promise.resolve({ code: 0 }),
+  };
+  return { spawn: () => session, trouble: null } as unknown as SupervisedConnection;
+}
+
+Deno.test("output that was read doesn't stay in memory", async () => {
+  const child = new SupervisedProcess(
+    { connection: () => Promise.resolve(connection()) },
+    () => "",
+  );
+  const before = Deno.memoryUsage().external;
+  let received = 0;
+  for await (const { length } of child.stdout) received += length;
+  assert.equal(received, PARTS * PART_BYTES);
+  assert.equal((await child.status).code, 0);
+  const kept = Deno.memoryUsage().external - before;
+  assert.ok(kept < received * 0.75, `${kept} of ${received} bytes`);
+});

@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { ownBoot } from "../../../src/os/process_identity.ts";
+import { askManager, readList } from "../../../src/manager/host/manager_client.ts";
+import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import {
+  ManagerStateFile,
+  type StateFileOptions,
+} from "../../../src/manager/host/manager_state_file.ts";
+import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { STATE_FORMAT_1 } from "./manager_state_fixture.ts";
+
+const LOOPBACK = { host: "127.0.0.1", port: 0 };
+
+function stateFile(path: string | null, options: Partial<StateFileOptions> = {}) {
+  const onWarning = (reason: string) => assert.fail(reason);
+  return new ManagerStateFile({ path, isChosen: false, isFresh: false, onWarning, ...options });
+}
+
+async function listen(store: ManagerStateFile) {
+  const manager = await ManagerServer.listen(LOOPBACK, { store });
+  return Object.assign(manager, { [Symbol.asyncDispose]: () => manager.close() });
+}
+
+async function register({ address }: ManagerServer, name: string, id: number) {
+  const udp = { host: "192.0.2.1", port: id };
+  const reply = await askManager(address, {
+    type: "register",
+    name,
+    id,
+    udp,
+    control: udp,
+    region: null,
+  });
+  assert.equal(reply.type, "registered");
+  return reply;
+}
+
+ioTest("a registration is on disk when it is answered, and lost after a restart", async () => {
+  using folder = new TemporaryFolder();
+  const path = `${folder}/new/state.json`;
+  await using first = await listen(stateFile(path));
+  await register(first, "peer", 1);
+  assert.deepEqual([...Deno.readDirSync(`${folder}`)], [], "nothing is stored for peers");
+  const { lease } = await register(first, "g/a", 2);
+
+  await using second = await listen(stateFile(path));
+  const { members, lost } = await readList(second.address, { group: "g" });
+  assert.deepEqual([members, lost.map(({ name, id }) => [name, id])], [[], [["g/a", 2]]]);
+
+  await askManager(first.address, { type: "deregister", name: "g/a", lease });
+  assert.deepEqual(stateFile(path).load(), []);
+});
+
+ioTest("the file is written for a new view, but not for a repeated one or a peer", async () => {
+  using folder = new TemporaryFolder();
+  const path = `${folder}/state.json`;
+  await using manager = await listen(stateFile(path));
+  const { lease } = await register(manager, "g/a", 2);
+  const view = { group: 1, number: 1, members: [] };
+  const renew = () => askManager(manager.address, { type: "renew", name: "g/a", lease, view });
+  await renew();
+  assert.deepEqual(stateFile(path).load()[0]!.views, [view]);
+  Deno.removeSync(path);
+  await renew();
+  await register(manager, "peer", 1);
+  assert.deepEqual([...Deno.readDirSync(`${folder}`)], []);
+});
+
+ioTest("a file of format 1 opens whole, and loses its loopback entries after a reboot", () => {
+  using folder = new TemporaryFolder();
+  const path = `${folder}/state.json`;
+  Deno.writeTextFileSync(path, STATE_FORMAT_1.replace('"BOOT"', JSON.stringify(ownBoot())));
+  assert.deepEqual(stateFile(path).load(), JSON.parse(STATE_FORMAT_1).groups);
+  if (ownBoot() === null) return;
+  Deno.writeTextFileSync(path, STATE_FORMAT_1);
+  const { processes, views } = stateFile(path).load()[0]!;
+  assert.deepEqual(processes.map(({ name }) => name), ["g/a"]);
+  assert.deepEqual(views[0]!.members.map(({ name }) => name), ["g/a"]);
+});
+
+ioTest("a damaged file is an error that names --fresh, which replaces it", async () => {
+  using folder = new TemporaryFolder();
+  const path = `${folder}/state.json`;
+  for (const text of ["", STATE_FORMAT_1.slice(0, 99), STATE_FORMAT_1.replace("er 1", "er 2")]) {
+    Deno.writeTextFileSync(path, text);
+    await assert.rejects(listen(stateFile(path)), /state\.json: damaged.*--fresh/);
+    assert.equal(Deno.readTextFileSync(path), text);
+    assert.deepEqual(stateFile(path, { isFresh: true }).load(), []);
+    assert.deepEqual(stateFile(path).load(), []);
+  }
+});
+
+ioTest("a chosen file must be a regular one that can be written, and may be a link", () => {
+  using folder = new TemporaryFolder();
+  const load = (path: string) => stateFile(path, { isChosen: true, isFresh: true }).load();
+  Deno.writeTextFileSync(`${folder}/file`, "");
+  assert.throws(() => load(`${folder}`), /not a regular file/);
+  assert.throws(() => load(`${folder}/file/state.json`), /Cannot write .*: not a folder/);
+  Deno.symlinkSync(`${folder}/file`, `${folder}/link`);
+  load(`${folder}/link`);
+  assert.match(Deno.readTextFileSync(`${folder}/file`), /mpcomm manager 1/);
+});
+
+ioTest("a failure to write is reported once, and the next request tries again", async () => {
+  using folder = new TemporaryFolder();
+  const path = `${folder}/blocked/state.json`;
+  Deno.writeTextFileSync(`${folder}/blocked`, "");
+  const warnings: string[] = [];
+  await using manager = await listen(stateFile(path, { onWarning: (line) => warnings.push(line) }));
+  const { lease } = await register(manager, "g/a", 1);
+  await register(manager, "g/b", 2);
+  assert.match(warnings.join("\n"), /^Cannot write .*a second group.*--state$/);
+  assert.equal(manager.stats.isUnsaved, true);
+
+  Deno.removeSync(`${folder}/blocked`);
+  await askManager(manager.address, { type: "renew", name: "g/a", lease });
+  assert.match(warnings[1]!, /is up to date again/);
+  assert.equal(manager.stats.isUnsaved, false);
+  assert.equal(stateFile(path).load()[0]!.processes.length, 2);
+});
+
+ioTest("without a home, the first group of programs brings a warning", async () => {
+  const warnings: string[] = [];
+  await using manager = await listen(stateFile(null, { onWarning: (line) => warnings.push(line) }));
+  await register(manager, "peer", 1);
+  assert.equal(warnings.length, 0);
+  await register(manager, "g/a", 2);
+  assert.match(warnings[0]!, /^HOME isn't set/);
+});

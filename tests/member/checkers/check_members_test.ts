@@ -1,0 +1,192 @@
+/**
+ * The checkers of groups of programs, on histories written by hand.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { checkMembers } from "../../../src/member/checkers/check_members.ts";
+import type {
+  Ending,
+  MemberEvent,
+  UntimedEvent,
+} from "../../../src/member/history/member_history.ts";
+
+/** Writes a history, a millisecond for each event. Processes 0, 1 and 2 are a, b and c: they have
+ * started group 1, and delivered m1. */
+class HistoryWriter {
+  readonly #events: MemberEvent[] = [];
+  #processes = 0;
+  now = 0;
+
+  constructor() {
+    for (const name of ["a", "b", "c"]) this.start(name);
+    for (const process of [0, 1, 2]) this.bootstrap(process, 1, [0, 1, 2]);
+    this.deliver(1, 0, 1, 2);
+  }
+
+  get violated(): string[] {
+    return checkMembers(this.#events).map(({ property }) => property);
+  }
+
+  add(event: UntimedEvent): this {
+    this.#events.push({ ...event, at: ++this.now });
+    return this;
+  }
+
+  start(name: string, listed: string[] | null = ["a", "b", "c"]): this {
+    return this.add({ event: "started", process: this.#processes++, name, address: "", listed });
+  }
+
+  bootstrap(process: number, group: number, members: number[]): this {
+    this.add({ event: "bootstrap", process, listedAt: this.now });
+    return this.add({ event: "view", process, group, number: 1, members, joiners: [] });
+  }
+
+  view(process: number, number: number, members: number[], joiners: number[] = []): this {
+    return this.add({ event: "view", process, group: 1, number, members, joiners });
+  }
+
+  /** The first process sends the message, and all deliver it. */
+  deliver(message: number, ...processes: number[]): this {
+    this.add({ event: "sent", process: processes[0]!, message });
+    for (const process of processes) this.add({ event: "delivered", process, message });
+    return this;
+  }
+
+  end(how: Ending, ...processes: number[]): this {
+    for (const process of processes) this.add({ event: "ended", process, how, reason: null });
+    return this;
+  }
+
+  inspect(afterMs: number, ...reachable: number[]): this {
+    this.now += afterMs;
+    return this.add({ event: "inspected", reachable });
+  }
+}
+
+/** b and c have delivered m2 without a, and crashed. */
+function withOutdatedMember(): HistoryWriter {
+  return new HistoryWriter().deliver(2, 1, 2).end("crashed", 1, 2);
+}
+
+Deno.test("members that deliver one sequence at their own pace violate nothing", () => {
+  assert.deepEqual(new HistoryWriter().deliver(2, 0, 1).deliver(3, 0).violated, []);
+});
+
+Deno.test("two running members that diverge are a split, regardless of warnings and removals", () => {
+  const history = new HistoryWriter().deliver(2, 1, 2).add({ event: "minority", process: 0 })
+    .add({ event: "removed", process: 0, name: "d", isWrong: false });
+  assert.deepEqual(history.deliver(3, 0).violated, ["one-sequence"]);
+});
+
+Deno.test("a removal excuses a split only with members that the survivor's file lacks", () => {
+  const revived = (name: string) =>
+    new HistoryWriter().view(1, 2, [1, 2]).end("left", 2).start(name).view(1, 3, [1, 3], [3])
+      .add({ event: "restored", process: 3, sequence: [1] }).view(3, 3, [1, 3], [3])
+      .deliver(2, 1, 3).end("crashed", 1)
+      .add({ event: "removed", process: 0, name: "b", isWrong: false }).deliver(3, 0).violated;
+  assert.deepEqual(revived("d"), []);
+  assert.deepEqual(revived("c"), ["one-sequence"]);
+});
+
+Deno.test("a split after a wrong removal must end soon after both sides can talk", () => {
+  const split = () =>
+    new HistoryWriter().add({ event: "removed", process: 0, name: "b", isWrong: true })
+      .deliver(2, 1, 2).deliver(3, 0).inspect(0, 0, 1, 2);
+  assert.deepEqual(split().end("failed", 0).inspect(20_000, 1, 2).violated, []);
+  assert.deepEqual(split().inspect(20_000, 1, 2).violated, []);
+  const withoutQuorums = split().view(0, 2, [0, 2]).view(1, 2, [1, 2]).end("crashed", 2);
+  assert.deepEqual(withoutQuorums.inspect(20_000, 0, 1).violated, []);
+  assert.deepEqual(split().inspect(20_000, 0, 1, 2).violated, ["split-detection"]);
+});
+
+Deno.test("a bootstrap beside a running member is a split, unless its name was taken over", () => {
+  const beside = (name: string) => new HistoryWriter().end("crashed", 1, 2).start(name);
+  assert.deepEqual(beside("b").bootstrap(3, 2, [3]).violated, ["one-sequence"]);
+  assert.deepEqual(beside("a").bootstrap(3, 2, [3]).deliver(2, 3).violated, []);
+});
+
+Deno.test("only a manager that lost its state, and hasn't heard the group since, excuses a second", () => {
+  const second = (...events: UntimedEvent[]) => {
+    const history = new HistoryWriter().start("d", null);
+    for (const event of events) history.add(event);
+    return history.bootstrap(3, 2, [3]).deliver(2, 3).violated;
+  };
+  assert.deepEqual(second(), ["one-sequence"]);
+  assert.deepEqual(second({ event: "manager-reset" }), []);
+  assert.deepEqual(second({ event: "manager-reset" }, { event: "registered", process: 1 }), [
+    "one-sequence",
+  ]);
+});
+
+Deno.test("an outdated member may continue only after a removal or a warning", () => {
+  const continued = (history: HistoryWriter) => history.view(0, 2, [0]).deliver(3, 0).violated;
+  assert.deepEqual(continued(withOutdatedMember()), ["durability"]);
+  assert.deepEqual(continued(withOutdatedMember().add({ event: "minority", process: 0 })), []);
+  const removal = { event: "removed", process: 0, name: "b", isWrong: false } as const;
+  assert.deepEqual(continued(withOutdatedMember().add(removal)), []);
+});
+
+Deno.test("a warning may follow the loss at the same moment, but not later", () => {
+  const warnedAfter = (ms: number) => {
+    const history = withOutdatedMember().deliver(3, 0);
+    history.now += ms - 1;
+    return history.add({ event: "minority", process: 0 }).violated;
+  };
+  assert.deepEqual(warnedAfter(0), []);
+  assert.deepEqual(warnedAfter(1), ["durability"]);
+});
+
+Deno.test("an excluded process may outlive its group, but not go on beside the next one", () => {
+  const outlived = () =>
+    new HistoryWriter().view(1, 2, [1, 2]).end("left", 1, 2).start("b")
+      .bootstrap(3, 2, [3]).deliver(2, 3);
+  assert.deepEqual(outlived().violated, []);
+  assert.deepEqual(outlived().deliver(3, 0).violated, ["one-sequence"]);
+});
+
+Deno.test("a warning doesn't excuse the loss of what follows a later agreement", () => {
+  const history = new HistoryWriter().add({ event: "minority", process: 0 }).deliver(2, 0, 1, 2)
+    .deliver(3, 1, 2).end("crashed", 1, 2).deliver(4, 0);
+  assert.deepEqual(history.violated, ["durability"]);
+});
+
+Deno.test("a start with empty state after a total loss must be announced", () => {
+  const lost = () => new HistoryWriter().end("crashed", 0, 1, 2).start("a");
+  assert.deepEqual(lost().bootstrap(3, 2, [3]).deliver(2, 3).violated, []);
+  assert.deepEqual(lost().view(3, 2, [3]).deliver(2, 3).violated, ["durability"]);
+});
+
+Deno.test("a state transfer may replay what a program has delivered, but not take it back", () => {
+  const restored = () => new HistoryWriter().add({ event: "restored", process: 0, sequence: [] });
+  const replayed = restored().add({ event: "delivered", process: 0, message: 1 });
+  assert.deepEqual(replayed.view(0, 2, [0, 1, 2]).violated, []);
+  assert.deepEqual(restored().view(0, 2, [0, 1, 2]).violated, ["durability"]);
+});
+
+Deno.test("a leave with an undelivered message must report an error", () => {
+  const sent = () => new HistoryWriter().add({ event: "sent", process: 0, message: 2 });
+  assert.deepEqual(sent().end("left", 0).violated, ["clean-leave"]);
+  assert.deepEqual(sent().end("leave-failed", 0).violated, []);
+});
+
+Deno.test("the last member with the state must not leave silently while a joiner receives it", () => {
+  const joining = () => new HistoryWriter().end("left", 1, 2).start("d").view(0, 2, [0, 3], [3]);
+  assert.deepEqual(joining().end("left", 0).violated, ["clean-leave"]);
+  assert.deepEqual(joining().end("leave-failed", 0).violated, []);
+  const served = joining().end("left", 0).add({ event: "restored", process: 3, sequence: [1] });
+  assert.deepEqual(served.view(3, 2, [0, 3], [3]).violated, []);
+});
+
+Deno.test("a message is delivered once", () => {
+  const history = new HistoryWriter().add({ event: "delivered", process: 0, message: 1 });
+  assert.deepEqual(history.violated, ["integrity"]);
+});
+
+Deno.test("an operator may be needed only without a majority of the latest view", () => {
+  const stuck = (...reachable: number[]) =>
+    new HistoryWriter().add({ event: "operator-needed", reachable }).violated;
+  assert.deepEqual(stuck(0), []);
+  assert.deepEqual(stuck(0, 2), ["self-recovery"]);
+});

@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { checkPath } from "../../../src/multicast/cli/check_path.ts";
+import type { PathState } from "../../../src/base/path_state.ts";
+import {
+  type PathMeasures,
+  type PathOptions,
+  PLAIN_PATH,
+} from "../../../src/multicast/simulator/path_options.ts";
+
+/** What a good group does on a free path. */
+const GOOD: PathMeasures = {
+  used: 0.95,
+  usedByOther: 0,
+  bytesPerSecond: 5_937_500,
+  reachedMs: 300,
+  queueMs: { median: 1, p99: 30 },
+  busy: 0,
+  dropped: 0,
+  repeated: 0,
+  recoveredMs: null,
+  estimate: {
+    roundTripMs: 40.3,
+    bytesPerSecond: 5_900_000,
+    lostRate: 0,
+    datagramBytes: 1452,
+    limitedBy: "path",
+  },
+};
+
+/** What a process says, if it isn't the same. */
+const told = (more: Partial<PathState>) => ({ estimate: { ...GOOD.estimate!, ...more } });
+
+/** What is said of a group on a path of 50 Mbit/s, with a round trip of 40 ms. */
+function judge(options: Partial<PathOptions>, measures: Partial<PathMeasures>): string[] {
+  const path = { ...PLAIN_PATH, seed: 1, bytesPerSecond: 6_250_000, ...options };
+  const found = checkPath(path, { ...GOOD, ...measures });
+  return found.map(({ property, witness }) => `${property}: ${witness}`);
+}
+
+const LOSSY = (lossRate: number) => ({ faults: { ...PLAIN_PATH.faults, lossRate } });
+const BESIDE_TCP = { beside: "tcp", durationMs: 100_000 } as const;
+
+Deno.test("a good group violates nothing", () => {
+  assert.deepEqual(judge({}, {}), []);
+  assert.deepEqual(judge({ cutMs: 10_000 }, { recoveredMs: 3000 }), []);
+  assert.deepEqual(judge(BESIDE_TCP, { used: 0.4, usedByOther: 0.5 }), []);
+});
+
+Deno.test("the rate has to be found, unless too much is lost by nature", () => {
+  const slow = { used: 0.5, reachedMs: Infinity };
+  const complaints = [
+    "rate: 50% of the rate was used, not 85%",
+    "start: the rate was never reached",
+  ];
+  assert.deepEqual(judge({}, slow), complaints);
+  assert.deepEqual(judge(LOSSY(0.01), slow), complaints);
+  assert.deepEqual(judge(LOSSY(0.02), slow), []);
+  assert.deepEqual(judge({}, { reachedMs: 1500 }), [
+    "start: the rate was reached after 1.5s, not within 1s",
+  ]);
+  const far = { reachedMs: 1500, ...told({ roundTripMs: 200 }) };
+  assert.deepEqual(judge({ delayMs: 100 }, far), [], "fifteen round trips");
+});
+
+Deno.test("a slow receiver has to be kept busy, but not flooded", () => {
+  const slow = { used: 0.5, reachedMs: Infinity };
+  assert.deepEqual(judge({ busyMs: 1 }, { ...slow, busy: 0.9 }), []);
+  assert.equal(judge({ busyMs: 1 }, { ...slow, busy: 0.8 }).length, 2);
+  assert.deepEqual(judge({ busyMs: 1 }, { ...slow, busy: 0.9, dropped: 0.05 }), [
+    "receiver: 5% of the datagrams were dropped at the second process, not 1%",
+  ]);
+});
+
+Deno.test("the queue has to be short, unless others fill it", () => {
+  const long = { queueMs: { median: 20, p99: 30 } };
+  const complaint = "queue: half of the time, datagrams had to wait for 20ms or longer, not 10ms";
+  assert.deepEqual(judge({}, long), [complaint]);
+  const far = { ...long, ...told({ roundTripMs: 100 }) };
+  assert.deepEqual(judge({ delayMs: 50 }, far), [], "a quarter of the round trip");
+  assert.deepEqual(judge({ bytesPerSecond: 250_000 }, long), [], "a few packets");
+  assert.deepEqual(judge({ jitterMs: 5 }, long), []);
+  const shared = { ...long, used: 0.4, usedByOther: 0.5 };
+  assert.deepEqual(judge({ beside: "group" }, shared), []);
+});
+
+Deno.test("two flows get a third each at least, where TCP can hold its own", () => {
+  const greedy = { used: 0.7, usedByOther: 0.2 };
+  const complaint = (other: string) =>
+    `share: the group got 77.8%, and the ${other} 22.2%, not a third each`;
+  assert.deepEqual(judge({ beside: "group" }, greedy), [complaint("other group")]);
+  assert.deepEqual(judge(BESIDE_TCP, greedy), [complaint("TCP connection")]);
+  const timid = { used: 0.2, usedByOther: 0.7 };
+  assert.equal(judge(BESIDE_TCP, timid).length, 1);
+  assert.deepEqual(judge({ ...BESIDE_TCP, durationMs: 20_000 }, greedy), []);
+  // What is on its way there and back are 250,000 bytes.
+  for (const [queueBytes, count] of [[2e5, 0], [25e4, 1], [1e6, 1], [2e6, 0]] as const) {
+    assert.equal(judge({ ...BESIDE_TCP, queueBytes }, greedy).length, count, `${queueBytes}`);
+  }
+});
+
+Deno.test("repeats and a slow recovery are noticed", () => {
+  assert.deepEqual(judge({}, { repeated: 0.031 }), [
+    "repeats: 3.1% of the datagrams were duplicates, not 2%",
+  ]);
+  assert.deepEqual(judge({ cutMs: 10_000 }, { recoveredMs: 4000 }), [
+    "recovery: the speed was as before the cut after 4s, not within 3s",
+  ]);
+});
+
+Deno.test("a group must report its path accurately", () => {
+  const cases: readonly [Partial<PathState>, string][] = [
+    [{ roundTripMs: 80 }, "its round trip takes 80ms, though it is 40ms"],
+    [{ datagramBytes: 0 }, "datagrams have 0 bytes there, though packets may have 1500"],
+    [{ datagramBytes: 1500 }, "datagrams have 1500 bytes there, though packets may have 1500"],
+    [{ bytesPerSecond: 1000 }, "8kbit arrive, though it is 47.5Mbit"],
+    [{ limitedBy: "sender" }, "the sender limits it, though it sends all it may"],
+  ];
+  for (const [wrong, words] of cases) {
+    assert.deepEqual(judge({}, told(wrong)), [
+      `status: the group misreports its path: ${words}`,
+    ]);
+  }
+});

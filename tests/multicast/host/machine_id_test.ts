@@ -1,8 +1,0 @@
-import assert from "node:assert/strict";
-import { machineId } from "../../../src/multicast/host/machine_id.ts";
-
-Deno.test("a machine's ID is stable, and has 32 hexadecimal digits", async () => {
-  const id = await machineId();
-  assert.match(id, /^[0-9a-f]{32}$/);
-  assert.equal(await machineId(), id);
-});

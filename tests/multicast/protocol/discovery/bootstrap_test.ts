@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { Bootstrap } from "../../../../src/multicast/protocol/discovery/bootstrap.ts";
+
+/** A process that requests to join. */
+function joiner(id: number) {
+  return { id, name: `p${id}`, host: "10.0.0.1", port: id, incarnation: 0 };
+}
+
+Deno.test("the last views of joiners are bounded, and those that keep requesting stay tracked", () => {
+  const bootstrap = new Bootstrap({ isStatic: false, isStrict: true }, 0);
+  const gone = joiner(1);
+  const here = joiner(2);
+  bootstrap.recordLastView(gone, 5);
+  for (let id = 3; id < 5000; id++) {
+    bootstrap.recordLastView(here, 5);
+    bootstrap.recordLastView(joiner(id), 1);
+  }
+  assert.ok(bootstrap.isOutdated(4, [here]));
+  assert.ok(!bootstrap.isOutdated(4, [gone]));
+});

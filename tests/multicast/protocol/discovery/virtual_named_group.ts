@@ -1,0 +1,282 @@
+/**
+ * Named groups in virtual time, with the real protocol and codecs, on a network that the test
+ * controls.
+ */
+
+import { DueQueue } from "../../../../src/base/due_queue.ts";
+import type { Millis, Order } from "../../../../src/base/process.ts";
+import { Random } from "../../../../src/base/random.ts";
+import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
+import type { Removal } from "../../../../src/multicast/protocol/discovery/group_status.ts";
+import type { NamedGroup } from "../../../../src/multicast/protocol/discovery/named_group.ts";
+import type {
+  NamedGroupOptions,
+  NamedGroupOutbox,
+} from "../../../../src/multicast/protocol/discovery/named_group_options.ts";
+import type { Contact } from "../../../../src/multicast/protocol/discovery/named_group_events.ts";
+import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
+
+/** The number of the list. */
+export const LIST = 1234;
+
+/** More at one moment is a loop. */
+const MAX_TURNS_AT_ONCE = 1000;
+
+/** The network's treatment of one datagram: the delays of its copies. */
+export type Fate = (from: number, to: number, now: Millis, bytes: Uint8Array) => Millis[];
+
+/** A process's group options. */
+type Place = Pick<
+  NamedGroupOptions,
+  "self" | "list" | "kind" | "fragmentBytes" | "random" | "order"
+>;
+
+/** One process, from its start to its end. */
+export class VirtualProcess<Group extends NamedGroup> {
+  readonly self: Member;
+  readonly group: Group;
+  /** Killed: nothing comes in and nothing goes out. */
+  isDead = false;
+  /** Paused: the same, until it resumes. */
+  isStopped = false;
+  /** Its own list, if that isn't the world's. */
+  contacts: readonly Contact[] | null = null;
+  readonly #network: GroupNetwork;
+
+  constructor(
+    // deno-lint-ignore no-explicit-any
+    world: VirtualStanding<any>,
+    self: Member,
+    makeGroup: (place: Place, network: NamedGroupOutbox, now: Millis) => Group,
+  ) {
+    this.self = self;
+    const { kind, order } = world;
+    const network = new GroupNetwork({
+      order,
+      send: (to, bytes) => world.transmit(self.port, to.port, bytes),
+    });
+    this.#network = network;
+    const random = new Random([world.seed, self.id]);
+    const { fragmentBytes } = network;
+    this.group = makeGroup({ self, list: LIST, kind, fragmentBytes, random, order }, {
+      open: (...channel) => network.open(...channel),
+      close: (run) => network.close(run),
+      sendViewMessage: (to, message) => network.sendViewMessage(to, message),
+    }, world.now);
+  }
+
+  get name(): string {
+    return this.self.name;
+  }
+
+  get isActive(): boolean {
+    return !this.isDead && !this.isStopped && !this.group.left;
+  }
+
+  /** Malformed datagrams. */
+  get malformed(): number {
+    return this.#network.malformed;
+  }
+
+  receive(bytes: Uint8Array, now: Millis): void {
+    this.#network.receive(bytes, this.group, now);
+  }
+}
+
+/** The group's options. */
+export interface VirtualNamedGroupOptions {
+  kind?: "static" | "open";
+  seed?: number;
+  fate?: Fate;
+  order?: Order;
+  /** Names in the static list. */
+  names?: string[];
+  /** Whether deaths are noticed at once, as on connections that break. */
+  hasLivenessConnections?: boolean;
+  /** Whether nothing gets from one port to another; never by default. */
+  isCut?: (from: number, to: number) => boolean;
+}
+
+/** Processes and the network between them. */
+export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
+  readonly kind: "static" | "open";
+  readonly seed: number;
+  readonly order: Order;
+  readonly processes: Process[] = [];
+  readonly #make: (world: VirtualStanding<Process>, self: Member) => Process;
+  now: Millis = 0;
+  datagrams = 0;
+  /** The deaths that each member has been notified of. */
+  readonly #shown = new Set<string>();
+  readonly #isCut: (from: number, to: number) => boolean;
+  #turnsAtOnce = 0;
+  #fate: Fate;
+  readonly #hasLivenessConnections: boolean;
+  readonly #arrivals = new DueQueue<{ readonly to: number; readonly bytes: Uint8Array }>();
+  #ids: Random;
+  /** The static list, or the manager's. */
+  #contacts: Contact[];
+  #ports = new Map<string, number>();
+
+  constructor(
+    options: VirtualNamedGroupOptions,
+    make: (world: VirtualStanding<Process>, self: Member) => Process,
+  ) {
+    const {
+      kind = "static",
+      seed = 1,
+      fate = () => [1],
+      names = [],
+      hasLivenessConnections = true,
+    } = options;
+    this.#make = make;
+    this.#isCut = options.isCut ?? (() => false);
+    this.order = options.order ?? "lamport";
+    this.kind = kind;
+    this.seed = seed;
+    this.#fate = fate;
+    this.#hasLivenessConnections = hasLivenessConnections;
+    this.#ids = new Random([seed, 7]);
+    this.#contacts = names.map((name) => this.#contact(name));
+  }
+
+  /** Starts a process. In an open group it registers; the others see it in their list at once. */
+  start(name: string): Process {
+    const contact = this.#contact(name);
+    const process = this.#make(this, {
+      ...contact,
+      id: 1 + this.#ids.below(2 ** 32 - 1),
+      incarnation: 0,
+    });
+    this.processes.push(process);
+    if (this.kind === "open") this.register(process);
+    else process.group.setContacts(this.#contacts);
+    return process;
+  }
+
+  /** Puts these on the manager's list. */
+  register(...started: readonly Process[]): void {
+    for (const { name } of started) {
+      this.#contacts = this.#contacts.filter((each) => each.name !== name);
+      this.#contacts.push(this.#contact(name));
+    }
+    for (const each of this.processes) if (each.isActive) each.group.setContacts(this.#contacts);
+  }
+
+  /** Empties the manager's list. */
+  forget(): void {
+    this.#contacts = [];
+  }
+
+  /** Starts a process beside the one of the same name. It knows the list, and isn't in it. */
+  add(self: Member): Process {
+    const process = this.#make(this, self);
+    this.processes.push(process);
+    process.group.setContacts(this.#contacts);
+    return process;
+  }
+
+  /** Kills a process without a graceful leave. */
+  kill(process: Process): void {
+    process.isDead = true;
+    this.#showDeaths();
+  }
+
+  /** Does what `member remove` does at each process that can be reached, and returns their answers. */
+  remove(name: string, reached: readonly Process[] = this.processes): Removal[] {
+    return reached.filter(({ isActive }) => isActive).map(({ group }) =>
+      group.remove(name, this.now)
+    );
+  }
+
+  /** Another network from now on. */
+  setFate(fate: Fate): void {
+    this.#fate = fate;
+  }
+
+  transmit(from: number, to: number, bytes: Uint8Array): void {
+    this.datagrams++;
+    for (const delay of this.#fate(from, to, this.now, bytes)) {
+      this.#arrivals.push(this.now + delay, { to, bytes });
+    }
+  }
+
+  /** Runs until `condition` holds. Returns false if `limitMs` of virtual time pass first. */
+  runUntil(condition: () => boolean, limitMs: Millis = 60_000): boolean {
+    const end = this.now + limitMs;
+    // End the turn of whatever the test has called. A resumed process reads the list again.
+    for (const { group, isActive, contacts } of this.processes) {
+      if (!isActive) continue;
+      group.setContacts(contacts ?? this.#contacts);
+      group.tick(this.now);
+    }
+    for (;;) {
+      for (const { group, isActive, contacts } of this.processes) {
+        if (!isActive || group.deadline > this.now) continue;
+        if (group.isSeeking) group.setContacts(contacts ?? this.#contacts); // It polls the manager.
+        group.tick(this.now);
+      }
+      if (condition()) return true;
+      const next = this.#nextTime();
+      this.#turnsAtOnce = next > this.now ? 0 : this.#turnsAtOnce + 1;
+      if (this.#turnsAtOnce > MAX_TURNS_AT_ONCE) throw new Error("The group never comes to rest");
+      if (next > end) {
+        this.now = end;
+        return condition();
+      }
+      this.now = Math.max(this.now, next);
+      this.#showDeaths();
+      this.#arrive();
+    }
+  }
+
+  /** Runs for this long. */
+  run(ms: Millis): void {
+    this.runUntil(() => false, ms);
+  }
+
+  /** Gives the proof of a death to the members that reach its address. Processes that have left end
+   * too. */
+  #showDeaths(): void {
+    const isGone = ({ isDead, group: { left } }: Process) => isDead || left;
+    for (const { self, group, isActive } of this.processes) {
+      if (!isActive) continue;
+      const isVacant = (port: number) =>
+        !this.#isCut(self.port, port) &&
+        this.processes.every((other) => other.self.port !== port || isGone(other));
+      for (const dead of this.#hasLivenessConnections ? this.processes.filter(isGone) : []) {
+        const member = group.members.find(({ id }) => id === dead.self.id);
+        const key = `${self.id} ${dead.self.id} ${member?.incarnation}`;
+        if (member === undefined || this.#shown.has(key) || !isVacant(dead.self.port)) continue;
+        this.#shown.add(key);
+        group.markDead(member);
+      }
+    }
+  }
+
+  #contact(name: string): Contact {
+    if (!this.#ports.has(name)) this.#ports.set(name, 1 + this.#ports.size);
+    return { name, host: "10.0.0.1", port: this.#ports.get(name)! };
+  }
+
+  #nextTime(): Millis {
+    let next = this.#arrivals.nextDue;
+    for (const { group, isActive } of this.processes) {
+      if (isActive) next = Math.min(next, group.deadline);
+    }
+    return next;
+  }
+
+  #arrive(): void {
+    const reached = new Set<Process>();
+    while (this.#arrivals.nextDue <= this.now) {
+      const { to, bytes } = this.#arrivals.pop()!;
+      // One process a port: the latest that was started there.
+      const process = this.processes.findLast(({ self }) => self.port === to);
+      if (process === undefined || !process.isActive) continue;
+      process.receive(bytes, this.now);
+      reached.add(process);
+    }
+    for (const process of reached) if (process.isActive) process.group.tick(this.now);
+  }
+}

@@ -1,0 +1,216 @@
+import assert from "node:assert/strict";
+import { CongestionWindow } from "../../../../src/multicast/protocol/transport/congestion_control.ts";
+
+const SHARE = 50_000;
+
+/** A path with a fixed rate, an unbounded queue, and optionally competing traffic. */
+class Path {
+  readonly window = new CongestionWindow(SHARE, true);
+  now = 0;
+  #sent = 0;
+  /** The data in flight: total bytes, and when they arrive and are acknowledged. */
+  #underWay: { total: number; at: number }[] = [];
+  #freeAt = 0;
+  #hellos: { at: number; ms: number; thereMs: number }[] = [];
+
+  constructor(
+    readonly roundTripMs: number,
+    readonly bytesPerMs: number,
+    readonly othersMs: (now: number) => number = () => 0,
+  ) {
+    this.window.sample(roundTripMs, 0, 0, 0);
+  }
+
+  /** The queueing delay of a byte that is sent now. */
+  get queueMs(): number {
+    return Math.max(0, this.#freeAt - this.now) + this.othersMs(this.now);
+  }
+
+  /** Keeps the window full for this long. Returns the bytes that arrived. */
+  run(ms: number, lostRate = 0): number {
+    const before = this.window.arrivedBytes;
+    for (const end = this.now + ms; this.now < end; this.now++) {
+      if (this.window.startSample(this.#sent, this.now)) {
+        const ms = this.roundTripMs + this.queueMs;
+        this.#hellos.push({ at: this.now + ms, ms, thereMs: this.queueMs });
+      }
+      while (this.#hellos.length > 0 && this.#hellos[0]!.at <= this.now) {
+        const { ms, thereMs, at } = this.#hellos.shift()!;
+        this.window.sample(ms + this.now - at, thereMs, this.#sent, this.now);
+      }
+      while (this.#sent - this.window.arrivedBytes < this.window.bytes) this.#send(lostRate);
+      this.window.markLimiting(true);
+      while (this.#underWay.length > 0 && this.#underWay[0]!.at <= this.now) {
+        this.window.onAcked(this.#underWay.shift()!.total, this.#sent, this.now);
+      }
+    }
+    return this.window.arrivedBytes - before;
+  }
+
+  #send(lostRate: number): void {
+    this.#sent += 1000;
+    if (lostRate > 0 && this.#sent % (1000 / lostRate) < 1000) this.window.onLoss(1000, 1000);
+    this.#freeAt = Math.max(this.#freeAt, this.now) + 1000 / this.bytesPerMs;
+    this.#underWay.push({ total: this.#sent, at: this.#freeAt + this.roundTripMs });
+  }
+}
+
+Deno.test("a free path is full after a few round trips, and nothing queues for long", () => {
+  const path = new Path(80, 5000);
+  path.run(1000);
+  let arrived = 0;
+  const queuesMs = Array.from({ length: 40 }, () => {
+    arrived += path.run(100);
+    return path.queueMs;
+  });
+  assert.ok(arrived > 0.9 * 4000 * 5000, `${arrived}`);
+  assert.ok(queuesMs.every((ms) => ms < 40), `${queuesMs} ms`);
+  assert.ok(queuesMs.filter((ms) => ms < 20).length > 20, `${queuesMs} ms`);
+});
+
+Deno.test("random loss doesn't shrink the window", () => {
+  const path = new Path(80, 5000);
+  path.run(1000, 0.01);
+  assert.ok(path.run(4000, 0.01) > 0.9 * 4000 * 5000);
+});
+
+Deno.test("if a path has become faster or slower, the window follows", () => {
+  const rates = [2000, 8000, 1000];
+  const path = new Path(50, 0);
+  for (const rate of rates) {
+    Object.assign(path, { bytesPerMs: rate });
+    path.run(3000);
+    const arrived = path.run(2000) / 2000;
+    assert.ok(arrived > 0.85 * rate && arrived <= 1.05 * rate, `${arrived} of ${rate}`);
+  }
+});
+
+Deno.test("a transfer of a few round trips says nothing about the path", () => {
+  const path = new Path(80, 5000);
+  path.run(400);
+  assert.equal(path.window.limitedBy, "start");
+  path.run(5000);
+  assert.equal(path.window.limitedBy, "path");
+});
+
+Deno.test("competing flows that pause briefly are expected to return", () => {
+  const path = new Path(50, 5000, (now) => now >= 800 && now < 1000 ? 0 : 40);
+  path.run(800);
+  const before = path.window.bytes;
+  path.run(700);
+  assert.ok(path.window.bytes > 1.5 * before, `${path.window.bytes}, before ${before}`);
+});
+
+Deno.test("a queue that never overflows drains when the competing flows have left", () => {
+  const path = new Path(50, 5000, (now) => now < 3000 ? 40 : 0);
+  path.run(30_000);
+  assert.ok(path.queueMs < 100, `${path.queueMs} ms`);
+});
+
+Deno.test("a receiver can't set a rate limit that stops the stream", () => {
+  const path = new Path(50, 5000);
+  path.run(1000);
+  path.window.applyRateLimit(0.001, path.now);
+  assert.equal(path.window.rate, 100);
+});
+
+Deno.test("on a slow path the window shrinks below its initial size", () => {
+  const path = new Path(80, 100);
+  path.run(5000);
+  const arrived = path.run(10_000);
+  assert.ok(arrived > 0.85 * 10_000 * 100, `${arrived}`);
+  assert.ok(path.queueMs < 150, `${path.queueMs} ms`);
+});
+
+Deno.test("on one machine the window stays at the receiver's buffer share", () => {
+  const near = new Path(0.3, 100_000);
+  near.run(1000);
+  assert.equal(near.window.bytes, SHARE);
+  assert.equal(near.window.rate, Infinity, "timers are too coarse for it");
+});
+
+Deno.test("a window that isn't used doesn't grow", () => {
+  const window = new CongestionWindow(SHARE, true);
+  for (let i = 1; i <= 100; i++) {
+    window.sample(80, 0, 1000 * i, 80 * i);
+    window.onAcked(1000 * i, 1000 * i + 1000, 80 * i);
+  }
+  assert.equal(window.bytes, SHARE, "as at first");
+  assert.equal(window.limitedBy, "sender");
+});
+
+Deno.test("a reduction is undone if the losses were only late arrivals", () => {
+  const path = new Path(80, 5000);
+  path.run(2000); // It is still growing, and nothing queues.
+  const before = path.window.bytes;
+  // A window shrinks at the end of the second round in which so much is lost.
+  for (let ms = 0; ms < 400 && path.window.bytes >= 0.9 * before; ms++) {
+    if (ms % 80 === 0) path.window.onLoss(before / 4, 1000);
+    path.run(1);
+  }
+  const after = path.window.bytes;
+  assert.ok(after < 0.9 * before, `${after} of ${before}`);
+  path.window.onSpuriousLoss(before / 4);
+  assert.ok(path.window.bytes > after, `${path.window.bytes}`);
+});
+
+Deno.test("the stream competes for a queue that other flows keep full", () => {
+  const path = new Path(40, 1000, (now) => now > 3000 ? 40 : 0);
+  path.run(3000);
+  const alone = path.window.bytes;
+  path.run(5000);
+  assert.ok(path.window.bytes > alone, `${path.window.bytes} of ${alone}`);
+});
+
+Deno.test("after a long silence the window restarts, and is soon as large as before", () => {
+  const path = new Path(80, 5000);
+  path.run(3000);
+  const before = path.window.bytes;
+  path.window.onRepeatedTimeout();
+  let least = Infinity;
+  for (let i = 0; i < 200; i++) {
+    path.run(1);
+    least = Math.min(least, path.window.bytes);
+  }
+  assert.ok(least < 0.6 * before, `${least} of ${before}`);
+  path.run(1000);
+  assert.ok(path.run(1000) > 0.9 * 1000 * 5000);
+});
+
+Deno.test("busy processes on the same machine aren't mistaken for a long path", () => {
+  const window = new CongestionWindow(SHARE, true);
+  const answersMs = [16, 14, 5, 9, 24, 21, 22, 9, 12, 5, 2, 8, 0.4, 3, 4, 1];
+  for (const [i, ms] of [...answersMs, ...answersMs].entries()) {
+    const now = 25 * (i + 1);
+    window.startSample(SHARE * i, now - ms);
+    window.sample(ms, 0, SHARE * (i + 1), now);
+    window.markLimiting(true);
+    window.onAcked(SHARE * (i + 1), SHARE * (i + 2), now);
+    assert.equal(window.bytes, SHARE, `after ${i + 1} answers`);
+  }
+});
+
+Deno.test("on one machine only the receiver limits the stream", () => {
+  const window = new CongestionWindow(SHARE, false);
+  for (let i = 1; i <= 100; i++) {
+    window.sample(80, 0, SHARE * i, 80 * i);
+    window.markLimiting(true);
+    window.onAcked(SHARE * i, SHARE * (i + 1), 80 * i);
+    window.onAckedOrLost(SHARE * (i + 1), SHARE * (i + 2), 80 * i);
+    assert.equal(window.arrivedBytes, SHARE * i, "what was lost has to arrive first");
+  }
+  assert.equal(window.bytes, SHARE);
+  assert.equal(window.limitedBy, "receiver");
+});
+
+Deno.test("a receiver's rate limit applies for as long as it is advertised", () => {
+  const path = new Path(80, 5000);
+  for (let i = 0; i < 20; i++) {
+    path.window.applyRateLimit(100, path.now);
+    path.run(100);
+    assert.equal(path.window.rate, 100);
+  }
+  assert.equal(path.window.limitedBy, "receiver");
+  path.run(500);
+  assert.ok(path.window.rate > 1000);
+});

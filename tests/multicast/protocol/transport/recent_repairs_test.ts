@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { type Frame, FrameKind, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
+import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
+import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
+import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
+import { simulateOrder } from "../../../../src/multicast/simulator/order_simulation.ts";
+import { TRACKS } from "../../../../src/multicast/simulator/order_tracks.ts";
+import { dataFrame } from "../../wire/datagram_fixture.ts";
+
+const HANDLER = { hasRoom: () => true, accept() {} };
+
+/** Process 0 of a group of two. It records when it sends requests, and which segments when. */
+function member({ roundTripMs = 40, hasParities = false } = {}) {
+  const requests: number[] = [];
+  const segments: [at: number, first: number, count: number][] = [];
+  let now = 0;
+  const record = ({ kind, gaps, firstSeq, times }: Frame) => {
+    if (kind !== FrameKind.data) return;
+    if (gaps.length > 0) requests.push(now);
+    if (times.length > 0) segments.push([now, firstSeq, times.length]);
+  };
+  const outbox = { send: (_to: number, frame: Frame) => record(frame), multicast: record };
+  const paths = { fragmentBytes: 1200, largerDatagrams: hasParities ? [1452] : [] };
+  const link = new ReliableMulticast(
+    0,
+    2,
+    new AckMatrix(0, 2),
+    outbox,
+    0,
+    GROUP_LIMITS,
+    null,
+    paths,
+  );
+  link.sampleRoundTrip(1, roundTripMs, roundTripMs / 2, 0);
+  return {
+    requests,
+    segments,
+    multicast(count: number) {
+      for (let time = 1; time <= count; time++) link.multicast(time, 0, new Uint8Array(1));
+    },
+    receive(frame: Frame) {
+      assert.ok(link.receive(frame, now, HANDLER));
+    },
+    /** Ticks only at the link's own deadlines, as a host does. */
+    runUntil(end: number) {
+      while (link.deadline <= end) {
+        now = Math.max(now, link.deadline);
+        link.tick(now, 100, false, []);
+      }
+      now = end;
+    },
+  };
+}
+
+/** Segments 2 to `last` of process 1: the first one is lost. */
+function allButFirst(last: number): Frame {
+  return dataFrame({
+    sent: last,
+    clock: last,
+    acks: [0, 0],
+    firstSeq: 2,
+    segments: Array.from(
+      { length: last - 1 },
+      (_, i) => [i + 2, SegmentKind.last, Uint8Array.of(i)],
+    ),
+  });
+}
+
+Deno.test("without parities, a gap that blocks many segments is requested twice, 4 ms apart", () => {
+  const receiver = member();
+  receiver.receive(allButFirst(20));
+  receiver.runUntil(200);
+  // The third request is the retry after one timeout of 120 ms: the copy doesn't double it.
+  assert.deepEqual(receiver.requests, [2.5, 6.5, 126.5]);
+});
+
+Deno.test("without parities, a retransmission is sent twice, as far as it is still missing", () => {
+  const sender = member();
+  sender.multicast(20);
+  sender.runUntil(50);
+  sender.receive(dataFrame({ acks: [2, 0], gaps: [3, 5] }));
+  sender.runUntil(52);
+  sender.receive(dataFrame({ acks: [4, 0] }));
+  sender.runUntil(100);
+  assert.deepEqual(sender.segments.slice(1), [[50, 3, 3], [54, 5, 1]]);
+});
+
+Deno.test("the second copy of a request causes no further retransmission", () => {
+  const sender = member();
+  sender.multicast(20);
+  for (const at of [50, 54]) {
+    sender.runUntil(at);
+    sender.receive(dataFrame({ acks: [2, 0], gaps: [3, 3] }));
+  }
+  sender.runUntil(100);
+  assert.deepEqual(sender.segments.slice(1), [[50, 3, 1], [54, 3, 1]]);
+});
+
+for (
+  const [where, options, count] of [
+    ["in a group with parities", { hasParities: true }, 20],
+    ["on a short path", { roundTripMs: 10 }, 20],
+    ["if few segments follow the gap", {}, 5],
+  ] as const
+) {
+  Deno.test(`requests and retransmissions are sent once ${where}`, () => {
+    const receiver = member(options);
+    receiver.receive(allButFirst(count));
+    receiver.runUntil(20);
+    assert.equal(receiver.requests.length, 1);
+
+    const sender = member(options);
+    sender.multicast(count);
+    sender.runUntil(10);
+    sender.receive(dataFrame({ acks: [0, 0], gaps: [1, 1] }));
+    sender.runUntil(30);
+    assert.deepEqual(sender.segments.slice(1), [[10, 1, 1]]);
+  });
+}
+
+Deno.test("with 10 % loss and no parities, 90 % of a dense stream is delivered in 6 round trips", () => {
+  const tails = Array.from(
+    { length: 15 },
+    (_, seed) => simulateOrder({ ...TRACKS.dense, seed, order: "lamport" }).costs["dense-tail"]!,
+  );
+  const median = tails.sort((a, b) => a - b)[7]!;
+  assert.ok(median < 6 * 2 * TRACKS.dense.faults.delayMeanMs, `${median} virtual ms`);
+});

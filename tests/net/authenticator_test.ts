@@ -1,0 +1,270 @@
+/** How closed groups treat members and attackers, over real sockets. */
+
+import assert from "node:assert/strict";
+import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
+import { Authenticator } from "../../src/net/authenticator.ts";
+import { sealWith } from "../../src/net/sealed_stream.ts";
+import { connectTcp } from "../../src/net/tcp_client.ts";
+import type { TcpConnection } from "../../src/net/tcp_connection.ts";
+import { TcpServer } from "../../src/net/tcp_server.ts";
+import { ioTest } from "../permissions.ts";
+
+const LOOPBACK = { host: "127.0.0.1", port: 0 };
+
+/** An authenticator and its warnings. Without a secret it admits everyone. */
+function newAuthenticator(
+  secret: number | null,
+): { authenticator: Authenticator; lines: string[] } {
+  const lines: string[] = [];
+  const seal = secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
+  return { authenticator: new Authenticator(seal, (line) => lines.push(line)), lines };
+}
+
+async function echo(connection: TcpConnection): Promise<void> {
+  for await (const message of connection) await connection.send(message);
+}
+
+/** Asks a server for an echo, and returns the reply or the failure. */
+async function ask(
+  server: TcpServer,
+  authenticator: Authenticator,
+  message: unknown,
+): Promise<unknown> {
+  try {
+    using connection = await connectTcp("server", server.address, { authenticator });
+    void connection.send(message);
+    return await connection.receive();
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+ioTest(
+  "members of a closed group talk over sealed connections, in messages of any size",
+  async () => {
+    const server = await TcpServer.listen(LOOPBACK, echo, {
+      authenticator: newAuthenticator(7).authenticator,
+    });
+    const { authenticator } = newAuthenticator(7);
+    for (const bytes of [0, 1, 100, 16_383, 16_384, 16_385, 1_000_000]) {
+      const message = new Uint8Array(bytes).map((_, i) => i);
+      assert.deepEqual(await ask(server, authenticator, message), message, `${bytes} bytes`);
+    }
+    await server.close();
+  },
+);
+
+ioTest(
+  "what is written into a sealed connection at once is read at once, in its order",
+  async () => {
+    const server = await TcpServer.listen(LOOPBACK, echo, {
+      authenticator: newAuthenticator(7).authenticator,
+    });
+    using connection = await connectTcp("server", server.address, {
+      authenticator: newAuthenticator(7).authenticator,
+    });
+    for (let i = 0; i < 5000; i++) void connection.send(i);
+    for (let i = 0; i < 5000; i++) assert.equal(await connection.receive(), i);
+    await server.close();
+  },
+);
+
+ioTest("the accepting side may send first", async () => {
+  const greet = async (connection: TcpConnection) => void await connection.send("welcome");
+  const server = await TcpServer.listen(LOOPBACK, greet, {
+    authenticator: newAuthenticator(7).authenticator,
+  });
+  for (let i = 0; i < 50; i++) {
+    using connection = await connectTcp("server", server.address, {
+      authenticator: newAuthenticator(7).authenticator,
+    });
+    assert.equal(await connection.receive(), "welcome");
+  }
+  await server.close();
+});
+
+ioTest(
+  "a client with no secret or the wrong one is notified, and so is the server's user",
+  async () => {
+    const { authenticator, lines } = newAuthenticator(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
+    const reason = "this group is closed: give its secret with --secret-file";
+    assert.deepEqual(await ask(server, newAuthenticator(null).authenticator, "hello"), {
+      type: "error",
+      reason,
+      request: "",
+    });
+    assert.match(
+      String(await ask(server, newAuthenticator(8).authenticator, "hello")),
+      /its secret is another one/,
+    );
+    await ask(server, newAuthenticator(8).authenticator, "again");
+    await server.close();
+    assert.deepEqual(lines, [
+      "127.0.0.1 has no secret, so it can't take part in this closed group",
+      "127.0.0.1 has another secret, so it can't take part",
+    ]);
+    assert.deepEqual(authenticator.refused, { open: 1, foreign: 2 });
+    assert.equal(server.counters.accepted, 0);
+  },
+);
+
+ioTest("an open server and a closed client find out why they can't talk", async () => {
+  const { authenticator, lines } = newAuthenticator(null);
+  const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
+  assert.match(
+    String(await ask(server, newAuthenticator(7).authenticator, "hello")),
+    /it may have no secret/,
+  );
+  await server.close();
+  assert.deepEqual(lines, [
+    "127.0.0.1 has a secret, and this process has none: give it with --secret-file",
+  ]);
+});
+
+ioTest(
+  "a replayed handshake or injected data is detected and rejected",
+  async () => {
+    const { authenticator } = newAuthenticator(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
+    const greeting = await recordGreeting(newAuthenticator(7).authenticator);
+    for (const next of ["", "\x00\x14 is how a record of 20 begins"]) {
+      using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
+      await conn.write(greeting);
+      assert.equal(await conn.read(new Uint8Array(100)), greeting.length, "the server answers");
+      if (next !== "") await conn.write(bytes(next));
+      await conn.closeWrite();
+      assert.equal(await conn.read(new Uint8Array(1)), null);
+    }
+    {
+      using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
+      await conn.write(greeting.subarray(0, 30));
+    }
+    assert.equal(await ask(server, newAuthenticator(7).authenticator, "hello"), "hello");
+    await server.close();
+    assert.deepEqual(authenticator.refused, { repeated: 1, changed: 1 });
+    assert.equal(server.counters.accepted, 1);
+  },
+);
+
+/** The client's first handshake message. */
+async function recordGreeting(authenticator: Authenticator): Promise<Uint8Array> {
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const { hostname: host, port } = listener.addr;
+  const outcome = connectTcp("server", { host, port }, { authenticator }).then(
+    () => "connected",
+    String,
+  );
+  using conn = await listener.accept();
+  const greeting = new Uint8Array(100);
+  const count = await conn.read(greeting);
+  await conn.write(greeting.subarray(0, 30));
+  await conn.closeWrite();
+  assert.match(await outcome, /too early/);
+  listener.close();
+  return greeting.subarray(0, count!);
+}
+
+ioTest("a thousand silent connections don't lock out a member", async () => {
+  for (const secret of [null, 7]) {
+    const { authenticator } = newAuthenticator(secret);
+    const server = await TcpServer.listen(LOOPBACK, echo, { authenticator, maxConnections: 20 });
+    const { host: hostname, port } = server.address;
+    const attackers: Deno.TcpConn[] = [];
+    for (let i = 0; i < 1000; i++) {
+      attackers.push(await Deno.connect({ hostname, port }));
+      if (attackers.length > 100) attackers.shift()!.close();
+      if (i % 250 === 0) {
+        assert.equal(await ask(server, newAuthenticator(secret).authenticator, i), i);
+      }
+    }
+    assert.equal(await ask(server, newAuthenticator(secret).authenticator, "here"), "here");
+    assert.ok(server.connections <= 20);
+    assert.ok(
+      authenticator.refused.silent! > 900,
+      `${authenticator.refused.silent} were dismissed`,
+    );
+    for (const attacker of attackers) attacker.close();
+    await server.close();
+  }
+});
+
+/** Opens sockets, each with its own authenticator, and collects what they receive. */
+class Sockets implements AsyncDisposable {
+  readonly #sockets: DatagramSocket[] = [];
+  #changed = Promise.withResolvers<void>();
+  readonly heard: string[] = [];
+
+  async open(name: string, authenticator: Authenticator): Promise<DatagramSocket> {
+    const handler: DatagramHandler = {
+      receive: (bytes) => {
+        this.heard.push(`${name}: ${new TextDecoder().decode(bytes)}`);
+        this.#changed.resolve();
+        this.#changed = Promise.withResolvers();
+      },
+      endTurn() {},
+    };
+    const socket = await DatagramSocket.open(LOOPBACK, handler, authenticator);
+    this.#sockets.push(socket);
+    return socket;
+  }
+
+  async until(line: string): Promise<void> {
+    while (!this.heard.includes(line)) await this.#changed.promise;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#sockets.map((socket) => socket.close()));
+  }
+}
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+function addressOf({ address: { host: hostname, port } }: DatagramSocket): Deno.NetAddr {
+  return { transport: "udp", hostname, port };
+}
+
+ioTest("sealed datagrams arrive, also at side ports and from them", async () => {
+  await using sockets = new Sockets();
+  const [a, b] = [
+    await sockets.open("a", newAuthenticator(7).authenticator),
+    await sockets.open("b", newAuthenticator(7).authenticator),
+  ];
+  a.send(bytes("hello"), addressOf(b));
+  await sockets.until("b: hello");
+  for (const port of b.openSidePorts()) a.send(bytes(`at ${port}`), { ...addressOf(b), port });
+  for (const port of b.sidePorts) await sockets.until(`b: at ${port}`);
+  b.sendFromAll(bytes("from all"), addressOf(a));
+  await sockets.until("a: from all");
+});
+
+ioTest("sockets with mismatched secrets warn once, on both sides", async () => {
+  const cases = [
+    [7, null, /has no secret, so it can't take part/, /has a secret, and this process has none/],
+    [null, 7, /has a secret, and this process has none/, /has no secret, so it can't take part/],
+    [8, 7, /has another secret/, /has another secret/],
+  ] as const;
+  for (const [mine, theirs, here, there] of cases) {
+    const changed = Promise.withResolvers<void>();
+    const lines: string[] = [];
+    const notify = (line: string) => {
+      lines.push(line);
+      if (lines.length === 2) changed.resolve();
+    };
+    await using sockets = new Sockets();
+    const seal = (secret: number | null) =>
+      secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
+    const a = await sockets.open("a", new Authenticator(seal(mine), notify));
+    const b = await sockets.open("b", new Authenticator(seal(theirs), notify));
+    a.send(bytes("hello"), addressOf(b));
+    await changed.promise;
+    for (let i = 0; i < 20; i++) {
+      a.send(bytes("hello"), addressOf(b));
+      b.send(bytes("hello"), addressOf(a));
+    }
+    assert.match(lines[0]!, there);
+    assert.match(lines[1]!, here);
+    assert.deepEqual(sockets.heard, []);
+    assert.equal(lines.length, 2);
+  }
+});

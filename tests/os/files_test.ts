@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { overwrite, writeChunks } from "../../src/os/files.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
+import { ioTest } from "../permissions.ts";
+
+ioTest("a failed overwrite restores the file", async () => {
+  using dir = new TemporaryFolder();
+  const file = `${dir}/page.html`;
+  const fail = async () => {
+    await Deno.writeTextFile(file, "ne");
+    throw new Error("the disk is full");
+  };
+  await assert.rejects(overwrite(file, fail), /the disk is full/);
+  await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
+  await overwrite(file, () => Deno.writeTextFile(file, "old"));
+  await assert.rejects(overwrite(file, fail), /the disk is full/);
+  assert.equal(await Deno.readTextFile(file), "old");
+});
+
+ioTest(
+  "Writing in chunks fails on a full disk",
+  { ignore: Deno.build.os !== "linux" },
+  async () => {
+    using dir = new TemporaryFolder();
+    await writeChunks(`${dir}/log`, ["é", new Uint8Array([33])]);
+    assert.equal(await Deno.readTextFile(`${dir}/log`), "é!");
+    await assert.rejects(writeChunks("/dev/full", ["é"]), { code: "ENOSPC" });
+  },
+);

@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { pause } from "../../src/os/pause.ts";
+
+const LONG_MS = 20_000;
+
+Deno.test("a pause lasts its full time, unless its signal is aborted", async () => {
+  const start = performance.now();
+  await pause(20);
+  assert.ok(performance.now() - start >= 19);
+  const stop = new AbortController();
+  const paused = pause(LONG_MS, stop.signal);
+  stop.abort();
+  await paused;
+  await pause(LONG_MS, stop.signal);
+  await pause(-1, new AbortController().signal);
+  assert.ok(performance.now() - start < LONG_MS);
+});

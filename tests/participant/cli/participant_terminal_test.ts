@@ -1,0 +1,40 @@
+/**
+ * A participant on a real terminal.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
+import { got, PersistentGroup } from "../../persistent/cli/persistent_group.ts";
+import { RunningProcess } from "../../cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
+
+const person = new Onlooker(PORTS);
+
+ioTest("on a terminal, responses appear below the commands, and messages above the input line", {
+  ignore: !await hasTerminal(),
+}, async () => {
+  await using group = await PersistentGroup.start();
+  await using a = RunningProcess.start(group.words("a", "--no-color"), ON_TERMINAL);
+  let screen = "this log belongs to no member; type join to begin\n";
+  await person.sees(a, `${screen}a>`);
+  await a.type("register\r");
+  screen += "a> register\nok: registered, listening at PORT; you will get the messages after 0\n";
+  await person.sees(a, `${screen}a>`);
+  await a.type("msend hel");
+  await person.sees(a, `${screen}a> msend hel`);
+  const b = group.start("b", "--exec", "register; msend hi");
+  await got(b, "hi");
+  screen += "1 b: hi\n";
+  await person.sees(a, `${screen}a> msend hel`);
+  await a.type("lo\r");
+  // The response and the message race, so either may come first.
+  await a.output(/ok: message 2 is stored/);
+  await a.output(/2 a: hello/);
+  await a.type("\x04");
+  const { code, stdout } = await a.end();
+  assert.equal(code, 0);
+  assert.match(person.screenOf(stdout), /\na> msend hello\n[^]*\nok: goodbye$/);
+  assert.equal((await group.status()).members.find(({ id }) => id === "a")?.state, "offline");
+});

@@ -1,0 +1,137 @@
+import assert from "node:assert/strict";
+import { createSocket, type Socket } from "node:dgram";
+import { once } from "node:events";
+import { type DatagramHandler, DatagramSocket } from "../../../src/net/datagram_socket.ts";
+import { Authenticator } from "../../../src/net/authenticator.ts";
+import { sealWith } from "../../../src/net/sealed_stream.ts";
+import { GroupHost } from "../../../src/peer/host/group_host.ts";
+import { Payloads } from "../../../src/peer/host/payload.ts";
+import type { Member } from "../../../src/multicast/protocol/views/view.ts";
+import { NaiveClient } from "../../docs/naive_client.ts";
+import { NaiveSeal } from "../../docs/naive_seal.ts";
+import { News } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
+
+const ANY = { host: "127.0.0.1", port: 0 };
+const PAYLOAD_BYTES = 40;
+const RUN = 77;
+const MESSAGES = 20;
+
+/** A socket whose handler comes later. */
+class Node implements DatagramHandler {
+  readonly #changed: News;
+  socket!: DatagramSocket;
+  host: GroupHost | null = null;
+
+  constructor(changed: News) {
+    this.#changed = changed;
+  }
+
+  receive(bytes: Uint8Array): void {
+    this.host?.receive(bytes);
+  }
+
+  endTurn(): void {
+    this.host?.endTurn();
+    this.#changed.tell();
+  }
+}
+
+/** Runs a client that was written from docs/PROTOCOL.md before groups could outlive their members, as the
+ * last of them. */
+function startClient(
+  socket: Socket,
+  members: readonly Member[],
+  secret: Uint8Array | null,
+  changed: News,
+) {
+  const self = members.length - 1;
+  const payloads = new Payloads(PAYLOAD_BYTES);
+  const transmit = (bytes: Uint8Array, port: number) => socket.send(bytes, port, ANY.host);
+  const seal = secret && new NaiveSeal(secret, transmit);
+  const client = new NaiveClient({
+    order: "lamport",
+    run: RUN,
+    self,
+    size: members.length,
+    deliver() {},
+    send(to, bytes) {
+      if (seal) seal.send(bytes, members[to]!.port);
+      else transmit(bytes, members[to]!.port);
+    },
+  });
+  socket.on("message", (bytes, { port }) => {
+    const text = seal ? seal.receive(bytes, port) : bytes;
+    if (text) client.receive(text, performance.now());
+    changed.tell();
+  });
+  let count = 0;
+  const ticking = setInterval(() => {
+    if (client.ready && count < MESSAGES) {
+      client.multicast(new TextDecoder().decode(payloads.make(self, ++count)));
+      if (count === MESSAGES) client.stop(MESSAGES);
+    }
+    client.tick(performance.now());
+  }, 5);
+  return { client, [Symbol.dispose]: () => clearInterval(ticking) };
+}
+
+/** Lets two processes and a client multicast until all have everything. */
+async function runWithClient(secret: Uint8Array | null): Promise<void> {
+  const changed = new News();
+  const nodes = [new Node(changed), new Node(changed)];
+  for (const node of nodes) {
+    const authenticator = new Authenticator(secret && sealWith(secret), assert.fail);
+    node.socket = await DatagramSocket.open(ANY, node, authenticator);
+  }
+  const socket = createSocket("udp4").bind(ANY.port, ANY.host);
+  await once(socket, "listening");
+  const ports = [...nodes.map((node) => node.socket.address.port), socket.address().port];
+  const members = ports.map((port, id) => ({
+    id,
+    incarnation: 0,
+    name: `${id}`,
+    host: ANY.host,
+    port,
+  }));
+  for (const [self, node] of nodes.entries()) {
+    node.host = new GroupHost({
+      run: RUN,
+      self,
+      members,
+      links: null,
+      order: "lamport",
+      log: true,
+      seed: 1,
+      messages: MESSAGES,
+      intervalMinMs: 0,
+      intervalMaxMs: 5,
+      outstanding: null,
+      payloadBytes: PAYLOAD_BYTES,
+    }, node.socket);
+  }
+  {
+    using running = startClient(socket, members, secret, changed);
+    await changed.until(
+      "end",
+      () => running.client.complete && nodes.every(({ host }) => host!.complete),
+    );
+  }
+  for (const { host } of nodes) {
+    assert.deepEqual([host!.malformed, host!.corrupted], [0, 0]);
+    assert.equal(host!.group.deliveredCount, 3 * MESSAGES);
+    assert.deepEqual(host!.journal!.views, []);
+    host!.close();
+  }
+  for (const node of nodes) await node.socket.close();
+  socket.close();
+  await once(socket, "close");
+}
+
+ioTest("a group with an older client works, and its members never change", async () => {
+  await runWithClient(null);
+});
+
+ioTest("a client that seals as in docs/PROTOCOL.md takes part in a closed group", async () => {
+  await runWithClient(new Uint8Array(32).fill(7));
+});

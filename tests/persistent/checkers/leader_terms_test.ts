@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { checkPersistent } from "../../../src/persistent/checkers/check_persistent.ts";
+import type { TermRecord } from "../../../src/persistent/history/persistent_history.ts";
+
+/** Returns the violations for terms that start a second apart, each with a different leader. */
+function verdicts(...changes: readonly Partial<TermRecord>[]): string[] {
+  const terms = changes.map((change, i) => ({
+    leader: i + 1,
+    storedAt: 1000 * i,
+    aheadMs: 0,
+    heard: null,
+    answered: null,
+    ...change,
+  }));
+  const history = { members: [], tdMs: 0, silenceMs: 0, events: [], isSettled: true, terms };
+  return checkPersistent(history).map(({ property, witness }) => `${property}: ${witness}`);
+}
+
+const HEARD = { term: 0, roundTripMs: 5 };
+
+Deno.test("a leader may answer what arrived before the next one took over, and nothing later", () => {
+  assert.deepEqual(verdicts({ answered: { what: "request", arrivedAt: 1000 } }, {}), []);
+  assert.deepEqual(verdicts({ answered: { what: "request", arrivedAt: 1001 } }, {}), [
+    "leader: coordinator 1 answered a request that arrived 1 ms after coordinator 2 had taken over",
+  ]);
+});
+
+Deno.test("the group's time may jump by the round trip in which it was heard", () => {
+  for (const aheadMs of [-5, 5]) assert.deepEqual(verdicts({}, { aheadMs, heard: HEARD }), []);
+  assert.deepEqual(verdicts({}, { aheadMs: -6, heard: HEARD }), [
+    "time: the group's time jumped back by 6 ms when coordinator 2 took over, which had heard it " +
+    "within 5 ms",
+  ]);
+});
+
+Deno.test("a leader that has heard no term may have any time, and the next may catch up with it", () => {
+  assert.deepEqual(verdicts({}, { aheadMs: 900 }, { aheadMs: 900, heard: HEARD }), []);
+  assert.equal(verdicts({}, { aheadMs: 900 }, { aheadMs: 901, heard: HEARD }).length, 1);
+});

@@ -1,0 +1,61 @@
+/** Browser tests of a test run's report. */
+
+import assert from "node:assert/strict";
+import { REPORT_FORMAT } from "../../../src/report/report_data.ts";
+import { forgetfulReport, STDERR_LINE } from "../../tester/report/forgetful_report.ts";
+import { browserTest } from "./browser.ts";
+
+const report = {
+  format: REPORT_FORMAT,
+  title: "broadcast: ./node",
+  provenance: { version: "0", command: "mpcomm test broadcast -- ./node", facts: [] },
+  summary: ["Wrong: validity was violated."],
+  orders: [],
+  ring: null,
+  gossip: null,
+  persistent: null,
+  testRun: forgetfulReport().testRun,
+} as const;
+
+browserTest(
+  "a test run's page opens at the violation, with stderr beside it as text",
+  async (browser) => {
+    const page = await browser.openReport(report);
+    assert.match(await page.locator('[data-property="validity"]').innerText(), /violated/);
+    assert.match(await page.locator("#verdict").innerText(), /were cut off from each other/);
+    const chosen = page.locator(".tester-row.chosen");
+    assert.match(await chosen.innerText(), /✗ c\d asks n\d \{"type":"broadcast"/);
+    const view = await page.locator(".tester-view").boundingBox();
+    const row = await chosen.boundingBox();
+    assert.ok(row!.y > view!.y && row!.y < view!.y + view!.height);
+    assert.match(await page.locator(".tester-sheet").innerText(), /sends to n0 \(cut off\)/);
+    const remark = page.locator(".tester-row.stderr .tester-event");
+    assert.equal(await remark.innerText(), `n1: ${STDERR_LINE}`);
+    assert.ok(
+      (await remark.boundingBox())!.x > (await chosen.locator(".tester-event").boundingBox())!.x,
+    );
+    assert.ok(await page.locator(".tester-row").count() < 100, "only those in view exist");
+    assert.ok(await page.locator("#cost svg circle").count() > 50);
+  },
+);
+
+browserTest(
+  "a test run's diagram steps through the violation, and can be filtered",
+  async (browser) => {
+    const page = await browser.openReport(report, { width: 400 });
+    const detail = page.locator("#messages .tester-text");
+    for (let i = 0; i < 3; i++) await page.getByRole("button", { name: /Next step/ }).click();
+    assert.match(await detail.innerText(), /n0 answers c0\n.*"messages":\[/);
+    await page.getByLabel("Containing").fill('"message":1');
+    await page.getByLabel("requests and answers").uncheck();
+    await page.locator(".tester-row.send").first().click();
+    assert.match(
+      await detail.innerText(),
+      /it arrives after 5\.0 ms\n\{"type":"once","message":1\}/,
+    );
+    await page.locator(".tester-view").press("ArrowDown");
+    await page.locator(".tester-view").press("ArrowDown");
+    assert.match(await detail.innerText(), /receives from n\d after 5\.0 ms/);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth > innerWidth"), false);
+  },
+);

@@ -1,0 +1,204 @@
+import assert from "node:assert/strict";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
+import { parseClass } from "../../../src/tester/cli/class_file.ts";
+import { command } from "../../../src/tester/cli/test_command.ts";
+import { testArgs } from "../../../src/tester/cli/test_options.ts";
+import { ioTest } from "../../permissions.ts";
+
+/** Returns each test of a file as its name and its arguments. */
+async function read(text: string, ...args: string[]): Promise<string[][]> {
+  const options = parseOptions(command, [...args, "--grade", "class.txt"]);
+  const assignments = await parseClass(text, "class.txt", options.workload, options);
+  return assignments.map(({ name, test }) => [name, ...testArgs(test).slice(1)]);
+}
+
+const ADA = ["ada", "g-set", "--link", "delay=1ms,loss=2%", "--", "python3", "my set.py", "a,b"];
+const LINE = `--link delay=1ms,loss=2% -- python3 'my set.py' a,b`;
+
+const FORMS: Readonly<Record<string, string>> = {
+  "blanks": `# the class\nada   g-set   ${LINE}  # late\n`,
+  "a title": `NAME WORKLOAD COMMAND\nada g-set ${LINE}\n`,
+  "double quotes": `ada G-Set ${LINE.replaceAll("'", '"')}`,
+  "a word processor": `ada: g-set ${LINE.replace(/'(.*)'/, "“$1”").replaceAll("--", "–")}`,
+  "commas": `\ufeffname,workload,command\r\nada,g-set,"${LINE}"\r\n`,
+  "commas without quotes": `name,workload,command\nada,g-set,${LINE}\n`,
+  "semicolons and empty cells":
+    `Class of 2026;;;\nProgram;Student;Task;\n${LINE};ada;g-set;\n;;;\n`,
+  "tabs": `name\tworkload\tcommand\nada\tg-set\t${LINE}\n`,
+  "a table": `| name | workload | command |\n|---|---|---|\n| ada | g-set | ${LINE} |\n`,
+  "JSON": JSON.stringify([{ name: "ada", workload: "g-set", command: LINE }]),
+  "JSON with words": JSON.stringify([{ name: "ada", workload: "g-set", command: ADA.slice(2) }]),
+  "YAML": `- name: ada\n  workload: g-set\n  command: ${LINE}\n`,
+};
+
+for (const [form, text] of Object.entries(FORMS)) {
+  ioTest(`a class can be written with ${form}`, async () => {
+    assert.deepEqual(await read(text), [ADA]);
+  });
+}
+
+Deno.test("a line adds to the command line's options, which apply where they are relevant", async () => {
+  const text = "ada echo,multicast ./a\nben multicast --order fifo --nodes 2 -- ./b -- x";
+  assert.deepEqual(await read(text, "--order", "causal", "--nodes", "3"), [
+    ["ada", "echo", "--nodes", "3", "--", "./a"],
+    ["ada", "multicast", "--nodes", "3", "--order", "causal", "--", "./a"],
+    ["ben", "multicast", "--nodes", "2", "--order", "fifo", "--", "./b", "--", "x"],
+  ]);
+});
+
+Deno.test("with a workload on the command line, lines have only a name and a command", async () => {
+  assert.deepEqual(await read("ada java -cp a:b Node\nben ./node", "kafka"), [
+    ["ada", "kafka", "--", "java", "-cp", "a:b", "Node"],
+    ["ben", "kafka", "--", "./node"],
+  ]);
+  await assert.rejects(
+    read("ada kafka ./node", "kafka"),
+    /class.txt:1: the file names the workloads/,
+  );
+});
+
+const WRONG: Readonly<Record<string, RegExp>> = {
+  "# nobody": /^class.txt: lists no programs$/,
+  "ada echo": /^class.txt:1: expected NAME WORKLOAD COMMAND, found "ada echo"$/,
+  "ada echo ./a\nben ecko ./b": /^class.txt:2: There is no workload "ecko": did you mean echo\?$/,
+  "ada echo --nodes 2 ./a": /^class.txt:1: expected OPTIONS -- COMMAND/,
+  "ada echo --nodes x -- ./a": /^class.txt:1: --nodes: expected a whole number/,
+  "ada echo --order fifo -- ./a": /^class.txt:1: --order: is for multicast/,
+  "ada echo ./a 'b": /^class.txt:1: a ' isn't closed$/,
+  "ada echo cd ada && ./a": /^class.txt:1: && is for a shell: write sh -c/,
+  "ada echo ./a\n\nada echo ./b": /^class.txt:3: "ada" has echo on line 1, too$/,
+};
+
+Deno.test("errors in a class file name their line", async () => {
+  for (const [text, message] of Object.entries(WRONG)) {
+    await assert.rejects(read(text), { message });
+  }
+});
+
+/** The names and commands of a file, and the warnings. */
+async function readWithWarnings(text: string, ...args: string[]) {
+  const options = parseOptions(command, [...args, "--grade", "f"]);
+  const warnings: string[] = [];
+  const all = await parseClass(text, "f", options.workload, options, (each) => warnings.push(each));
+  return { found: all.map(({ name, test }) => `${name}: ${test.command.join(" ")}`), warnings };
+}
+
+Deno.test("a # in a name that a spreadsheet saved is part of the name", async () => {
+  for (const name of ["#42", "Team #3", "#1 Team", "C#"]) {
+    for (
+      const text of [
+        `name,workload,command\n${name},echo,./a\n`,
+        `name;workload;command\n${name};echo;./a # late; again\n`,
+        `command\tworkload\tname\n./a\techo\t${name}\n`,
+        `| name | workload | command |\n| ${name} | echo | ./a |\n`,
+        `#,Student #,workload,command\n1,${name},echo,./a\n`,
+        `name,notes,workload,command\n${name},see #7,echo,./a\n`,
+        `"${name}" echo ./a`,
+        JSON.stringify([{ name, workload: "echo", command: "./a" }]),
+      ]
+    ) {
+      assert.deepEqual(
+        await readWithWarnings(text),
+        { found: [`${name}: ./a`], warnings: [] },
+        text,
+      );
+    }
+  }
+  assert.deepEqual((await readWithWarnings("#42,echo,./a")).found, ["#42: ./a"]);
+  assert.deepEqual((await readWithWarnings('[["#42", "echo", "./a"]]')).found, ["#42: ./a"]);
+  const spaced = await readWithWarnings("name,workload,command\nTeam # 3,echo,./a");
+  assert.deepEqual(spaced.found, ["Team # 3: ./a"]);
+});
+
+Deno.test("comments stay comments", async () => {
+  for (
+    const text of [
+      "#our class\n# ben echo ./b\n#\n## late ones\nada echo ./a # late\n//nothing else",
+      "#name,workload,command\n# teams 1,2 and 3 are late\nada,echo,./a",
+      "# made by hand, on Monday, at night\nname,workload,command # title\nada,echo,./a # late",
+    ]
+  ) assert.deepEqual(await readWithWarnings(text), { found: ["ada: ./a"], warnings: [] }, text);
+});
+
+Deno.test("an ignored line that may be data causes a warning", async () => {
+  const title = "name,workload,command\n";
+  const cases: readonly (readonly [text: string, warning: RegExp, ...args: string[]])[] = [
+    [
+      "ada echo ./a\n#42 echo ./b",
+      /^f:2: "#42 echo .\/b" is treated as a comment: if it isn't one/,
+    ],
+    [`${title}ada,echo,./a\n#ben,echo,./b`, /^f:3: "#ben,echo,.\/b" is treated/],
+    [`${title}ada,echo,./a\n# 42,echo,./b`, /^f:3: "# 42,echo,.\/b" is treated/],
+    [`${title}ada,echo,./a\n//ben,echo,./b`, /^f:3: "\/\/ben,echo,.\/b" is treated/],
+    [`${title}ada,echo,./a\n##1,echo,./b`, /^f:3: "##1,echo,.\/b" is treated/],
+    ["command,workload,name\n./a,echo,ada # 3", /^f:2: "# 3" is treated/],
+    [
+      `${title}ada,echo,./a\n#1 is late, again, sorry`,
+      /^f:3: "#1 is late, again, sorry" is treated/,
+    ],
+    [`${title}ada,echo,./a #3`, /^f:2: "#3" is treated/],
+    ["- name: ada #3\n  workload: echo\n  command: ./a", /^f:1: "#3" is treated/],
+    [`ben echo ./b\n${title}ada,echo,./a`, /^f:1: .* treated as a heading$/],
+    [`${title}ada,echo,./a\nben,kafka,./b`, /^f:3: "ben" has no program for echo/, "echo"],
+  ];
+  for (const [text, warning, ...args] of cases) {
+    const { found, warnings } = await readWithWarnings(text, ...args);
+    assert.deepEqual([found, warnings.length], [["ada: ./a"], 1], text);
+    assert.match(warnings[0]!, warning);
+  }
+});
+
+Deno.test("an entry is neither taken for a title nor lost above one", async () => {
+  const { found } = await readWithWarnings("team ./run\nben ./b", "echo");
+  assert.deepEqual(found, ["team: ./run", "ben: ./b"]);
+  await assert.rejects(
+    read("ada\techo\t./a\nname\tworkload\tcommand\nben\techo\t./b"),
+    /class.txt:1: .* is above the header line: move it below/,
+  );
+  await assert.rejects(read('name;workload;command\nada;",";./a'), /:2: expected a workload/);
+});
+
+Deno.test("a line that starts with # and a number is graded, or causes a warning", async () => {
+  const lines = [
+    "#42 Smith,echo,./b",
+    "#42,ecko,./b",
+    "#42,echo,cd x && ./b",
+    "# 42,echo,./b",
+    "#42,echo,",
+    "#42,multicast,--oder fifo -- ./b",
+    "#42,,",
+    "#42",
+  ];
+  for (const title of ["", "name,workload,command\n"]) {
+    for (const separator of [",", ";", "\t", " "]) {
+      for (const line of lines) {
+        const text = `${title}ada,echo,./a\n${line}\n`.replaceAll(",", separator);
+        const { found, warnings } = await readWithWarnings(text);
+        const mentions = [...found, ...warnings].filter((each) => /# ?42/.test(each));
+        assert.equal(mentions.length, 1, text);
+      }
+    }
+  }
+});
+
+Deno.test("a comment that starts with a number doesn't become a student", async () => {
+  for (
+    const text of [
+      "#2026, winter term\nada ./a",
+      "#2026,winter term\nada ./a",
+      "#2026;winter term\nada,./a",
+      "#2026, winter term\nada,./a",
+      "name,command\n#2nd group, Tuesday\nada,./a",
+      "name,command\n#2nd group,Tuesday\nada,./a",
+      "name;command\n#2 groups; Tuesday\nada;./a",
+    ]
+  ) {
+    const { found, warnings } = await readWithWarnings(text, "echo");
+    assert.deepEqual(found, ["ada: ./a"], text);
+    assert.match(warnings.join(), /^f:\d: "#2.*" is treated as a comment/, text);
+  }
+  for (const title of ["", "name,command\n"]) {
+    const { found } = await readWithWarnings(`${title}#42,./b\nada,./a`, "echo");
+    assert.deepEqual(found, ["#42: ./b", "ada: ./a"]);
+  }
+});

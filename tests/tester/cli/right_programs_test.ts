@@ -1,0 +1,56 @@
+/**
+ * The example programs pass under all faults that they are designed for: with one seed each here,
+ * and with fifty in `deno task campaigns programs`.
+ */
+
+import assert from "node:assert/strict";
+import { WORKLOADS } from "../../../src/tester/protocol/messages.ts";
+import { effort } from "../../effort.ts";
+import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+
+const LINK = "--link delay=5ms,jitter=5ms,loss=5%,duplicate=5%";
+const ALL = "--faults cut,stop,crash,restart";
+
+const RIGHT: Readonly<Record<string, string>> = {
+  [`echo --nodes 3 ${ALL}`]: "echo.py",
+  [`unique-ids --availability 100% ${ALL}`]: "unique_ids.py",
+  [`broadcast --availability 100% ${ALL}`]: "sets.py",
+  [`g-set ${ALL}`]: "sets.py",
+  [`g-counter ${ALL}`]: "counter.py",
+  [`pn-counter ${ALL}`]: "counter.py",
+  "multicast --order reliable --faults cut,stop,crash": "multicast.py reliable",
+  "multicast --order fifo --faults cut,stop,crash": "multicast.py fifo",
+  "multicast --order causal --faults cut,stop,crash": "multicast.py causal",
+  "multicast --order causal --uniform --faults cut,stop,crash": "multicast.py uniform",
+  "multicast --order causal,total --uniform --faults cut,stop": "multicast.py total",
+  [`kafka --uniform ${ALL}`]: "kafka.py",
+  [`lin-kv ${ALL}`]: "lin_kv.py",
+  [`txn-rw-register ${ALL}`]: "txn.py",
+  [`txn-list-append ${ALL}`]: "txn.py",
+};
+
+Deno.test("each workload has a right program", () => {
+  assert.deepEqual(
+    new Set(Object.keys(RIGHT).map((line) => line.split(" ")[0])),
+    new Set(WORKLOADS),
+  );
+});
+
+for (const [options, program] of Object.entries(RIGHT)) {
+  pythonTest(`${program} is right: ${options}`, async () => {
+    const [file, ...args] = program.split(" ");
+    const common = `${LINK} ${LONG_TIMEOUT} --settle 60s --time 2s --no-shrink`;
+    // Run ten at a time, to stay within the tests' time limit for a process.
+    for (let done = 0; done < effort(1); done += 10) {
+      const runs = Math.min(10, effort(1) - done);
+      const { code, stderr, verdict } = await test(
+        `${options} ${common} --seed ${done + 1} --runs ${runs} --jobs 4`,
+        ...PYTHON,
+        `${PROGRAMS}/${file}`,
+        ...args,
+      );
+      assert.deepEqual([code, verdict.verdict, verdict.runs], [0, "right", runs], stderr);
+      if (runs > 1) assert.ok(verdict.inconclusiveRuns < runs / 2, stderr);
+    }
+  });
+}

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { eventHeading, eventText, filterRows } from "../../../src/tester/report/event_rows.ts";
+import { summarize } from "../../../src/tester/report/run_summary.ts";
+import { forgetfulReport } from "./forgetful_report.ts";
+
+const ALL = { hidden: new Set<never>(), lane: null, search: "" };
+
+Deno.test("events are in time order, and each message has its two ends", () => {
+  const { events } = forgetfulReport().testRun;
+  assert.ok(events.every(({ at }, i) => i === 0 || events[i - 1].at <= at));
+  for (const [index, { kind, twin, fate, lane, other }] of events.entries()) {
+    if (kind !== "send") continue;
+    assert.equal(twin !== undefined, fate === "arrived");
+    if (twin === undefined) continue;
+    assert.ok(twin > index);
+    assert.deepEqual([events[twin].twin, events[twin].lane, events[twin].other], [
+      index,
+      other,
+      lane,
+    ]);
+  }
+});
+
+Deno.test("the witnesses are the request whose message is missing, and the read that misses it", () => {
+  const { lanes, events } = forgetfulReport().testRun;
+  const witnesses = events.filter(({ isWitness }) => isWitness);
+  assert.deepEqual(witnesses.map(({ kind }) => kind), [
+    "request",
+    "answer",
+    "request",
+    "answer",
+    "violation",
+  ]);
+  assert.match(eventHeading(lanes, witnesses[0]), /^c\d asks n[12]$/);
+  assert.match(witnesses[2].text!, /"type":"read"/);
+});
+
+Deno.test("a search finds a number as a whole, at both ends of its messages", () => {
+  const diagram = forgetfulReport().testRun;
+  const found = filterRows(diagram, { ...ALL, search: '"message":1' }).map((index) =>
+    diagram.events[index]
+  )
+    .filter(({ lane }) => lane >= 0);
+  assert.deepEqual(found.map(({ kind }) => kind), [
+    "request",
+    "send",
+    "send",
+    "arrival",
+    "arrival",
+  ]);
+  assert.ok(found.every((event) => /"message":1[,}]/.test(eventText(diagram.events, event))));
+  assert.ok(
+    filterRows(diagram, { ...ALL, search: "[(" }).every((index) => diagram.events[index].lane < 0),
+  );
+});
+
+Deno.test("of too many events, those around the violation are kept, and all witnesses", () => {
+  const { events } = forgetfulReport({ rate: 1000, timeMs: 10_000, cutAt: 9000 }).testRun;
+  assert.ok(events.length < 30_020);
+  assert.equal(events.filter(({ isWitness }) => isWitness).length, 5);
+  assert.equal(events[0].kind, "gap");
+  assert.ok(events[1].at > 1000 && events[1].at < 9000);
+});
+
+Deno.test("the summary counts requests and their cost, but not the final reads", () => {
+  const { record } = forgetfulReport();
+  const { requests: [broadcasts, reads], messages, messagesPerRequest } = summarize(record);
+  assert.equal(messages, 2 * broadcasts.ok);
+  assert.equal(broadcasts.asked + reads.asked, record.requests.filter((it) => !it.isFinal).length);
+  assert.equal(
+    messagesPerRequest,
+    Number((messages / (broadcasts.asked + reads.asked)).toFixed(3)),
+  );
+});
