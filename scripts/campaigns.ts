@@ -37,6 +37,8 @@ export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
     description: "the randomized tests, with fresh seeds and thirty times as many cases",
     args: [
       ...TEST,
+      "tests/base/**/*_test.ts",
+      "tests/codec/**/*_test.ts",
       "tests/*/checkers/**/*_test.ts",
       "tests/*/protocol/**/*_test.ts",
       "tests/*/simulator/**/*_test.ts",

@@ -1,8 +1,4 @@
-/**
- * The architecture holds in all of `src/`, and the rules that check it catch what they should.
- *
- * @module
- */
+/** Applies the architecture's lint rules to all of `src/`, and to planted violations. */
 
 import assert from "node:assert/strict";
 import plugin from "../scripts/lint_plugin.ts";
@@ -11,57 +7,81 @@ import { ioTest } from "./permissions.ts";
 
 const ROOT = new URL("../", import.meta.url);
 
-/** Lints `code` as if it were the file `path`; comments that switch rules off do nothing here. */
-function violations(path: string, code: string): string[] {
+/** `no-cycles` reads the imported files, which takes permissions. */
+const { "no-cycles": _, ...RULES_WITHOUT_IO } = plugin.rules;
+
+/** Lints `code` as if it were the file `path`; ignore comments have no effect here. */
+function violations(path: string, code: string, rules = RULES_WITHOUT_IO): string[] {
   const file = new URL(path, ROOT).pathname;
-  return Deno.lint.runPlugin(plugin, file, code).map(({ message }) => message);
+  return Deno.lint.runPlugin({ name: plugin.name, rules }, file, code).map(({ message }) =>
+    message
+  );
 }
 
-ioTest("every file in src has a place and keeps the rules", async () => {
+ioTest("every file in src is in a layer and follows the rules", async () => {
   const found: string[] = [];
   let files = 0;
   for await (const path of filesBelow(new URL("src/", ROOT))) {
     files++;
     if (!path.endsWith(".ts")) continue;
     const code = await Deno.readTextFile(new URL(`src/${path}`, ROOT));
-    for (const message of violations(`src/${path}`, code)) found.push(`src/${path}: ${message}`);
+    for (const message of violations(`src/${path}`, code, plugin.rules)) {
+      found.push(`src/${path}: ${message}`);
+    }
   }
   assert.ok(files > 10, "the walk must have found the source");
   assert.deepEqual(found, []);
 });
 
-ioTest("ARCHITECTURE.md names files and folders that exist", async () => {
+ioTest("the architecture pages name only files and folders that exist", async () => {
   const paths = [...await Array.fromAsync(filesBelow(ROOT, new Set([".git", "node_modules"])))];
-  const text = await Deno.readTextFile(new URL("ARCHITECTURE.md", ROOT));
+  const pages = paths.filter((path) => /^(?:ARCHITECTURE\.md$|docs\/internals\/)/.test(path));
+  const text = pages.map((page) => Deno.readTextFileSync(new URL(page, ROOT))).join("\n");
   const named = [
     ...text.matchAll(/`([\w/.]+\.(?:ts|md|json)|(?:src|tests|scripts|docs)\/[\w/]+)`/g),
   ]
     .map(([, path]) => path!)
-    .filter((path) => path !== "run.json"); // It lies beside the logs of a run.
-  const isThere = (path: string) =>
+    .filter((path) => path !== "run.json"); // It is written next to the logs of a run.
+  const exists = (path: string) =>
     paths.some((each) => `/${each}`.endsWith(`/${path}`) || each.startsWith(`${path}/`));
-  assert.ok(named.length > 20, "the pattern must have found them");
-  assert.deepEqual(named.filter((path) => !isThere(path) && !/^[A-Z]+_/.test(path)), []);
+  assert.ok(named.length > 100, "the pattern must have found them");
+  assert.deepEqual(named.filter((path) => !exists(path) && !/^[A-Z]+_/.test(path)), []);
 });
 
-Deno.test("a file that is in no layer of a capability has no place", () => {
+ioTest("an import that closes a cycle is reported, even if it is only for types", () => {
+  for (
+    const code of [
+      `import { Random } from "./random.ts";`,
+      `import type { Random } from "./random.ts";`,
+      `export * from "./random.ts";`,
+      `import("./random.ts");`,
+    ]
+  ) {
+    assert.deepEqual(violations("src/base/xoshiro128.ts", code, plugin.rules), [
+      "Import cycle: base/xoshiro128.ts -> base/random.ts -> base/xoshiro128.ts",
+    ]);
+  }
+  const comment = `/**\n * import { Random } from "./random.ts";\n */\nexport {};`;
+  assert.deepEqual(violations("src/base/xoshiro128.ts", comment, plugin.rules), []);
+});
+
+Deno.test("a file outside the known folders and layers is reported", () => {
   for (const path of ["src/a.ts", "src/chat/a.ts", "src/chat/hosts/a.ts", "src/chats/cli/a.ts"]) {
-    assert.deepEqual(violations(path, ""), ["This file is in no layer of a capability"], path);
+    assert.deepEqual(violations(path, ""), ["This file is not in a known folder and layer"], path);
   }
   assert.deepEqual(violations("src/report/a.ts", ""), []);
 });
 
-/** Imports that a file may have. */
 const ALLOWED: [path: string, code: string][] = [
   ["src/chat/cli/a.ts", `import { a } from "../host/a.ts"; import "../simulator/a.ts";`],
   ["src/chat/cli/a.ts", `import { a } from "../checkers/a.ts"; export * from "../report/a.ts";`],
-  ["src/core/cli/values/a.ts", `import { a } from "../b.ts"; import { b } from "../../host/b.ts";`],
-  ["src/core/cli/a.ts", `import { run } from "@optique/run"; import process from "node:process";`],
-  ["src/cli/version.ts", `import config from "../../../deno.json" with { type: "json" };`],
+  ["src/cli/values/a.ts", `import { a } from "../b.ts"; import { b } from "../../net/b.ts";`],
+  ["src/cli/a.ts", `import { run } from "@optique/run"; import process from "node:process";`],
+  ["src/cli/version.ts", `import config from "../../deno.json" with { type: "json" };`],
   ["src/chat/host/a.ts", `import { a } from "../wire/a.ts"; import { b } from "../protocol/b.ts";`],
   ["src/chat/simulator/a.ts", `import { a } from "../history/a.ts"; await import("../wire/a.ts");`],
   ["src/chat/checkers/a.ts", `import { a } from "../history/a.ts";`],
-  ["src/report/model/a.ts", `import { ORDERS } from "../../core/protocol/process.ts";`],
+  ["src/report/model/a.ts", `import { ORDERS } from "../../base/process.ts";`],
   ["src/chat/wire/a.ts", `import type { A } from "../protocol/a.ts";`],
   ["src/chat/wire/a.ts", `import { type A, type B } from "../protocol/a.ts";`],
   [
@@ -70,9 +90,9 @@ const ALLOWED: [path: string, code: string][] = [
   ],
   ["src/multicast/wire/a.ts", `import { FrameKind } from "../protocol/frame.ts";`],
   ["src/gossip/cli/a.ts", `import { MAX_RUMOR_BYTES } from "../protocol/messages.ts";`],
-  ["src/report/a.ts", `import { formatAddress } from "../core/protocol/address.ts";`],
-  ["src/chat/history/a.ts", `import { assert } from "../../core/protocol/assert.ts";`],
-  ["src/chat/history/a.ts", `import { Random } from "../../core/protocol/random.ts";`],
+  ["src/report/a.ts", `import { formatAddress } from "../base/address.ts";`],
+  ["src/chat/history/a.ts", `import { assert } from "../../base/assert.ts";`],
+  ["src/chat/history/a.ts", `import { Random } from "../../base/random.ts";`],
   ["src/chat/protocol/ordering/a.ts", `import { a } from "../a.ts"; import { b } from "./b.ts";`],
   [
     "src/chat/protocol/a.ts",
@@ -82,16 +102,16 @@ const ALLOWED: [path: string, code: string][] = [
   ["src/lab/cli/a.ts", `import { a } from "../../multicast/cli/a.ts";`],
   ["src/gossip/simulator/a.ts", `import { a } from "../../simulation/simulator/a.ts";`],
   ["src/simulation/cli/a.ts", `import { a } from "../../report/cli/a.ts";`],
-  ["tests/a.ts", `import { a } from "../src/core/protocol/a.ts"; import "../src/app/cli/a.ts";`],
+  ["tests/a.ts", `import { a } from "../src/base/a.ts"; import "../src/app/cli/a.ts";`],
 ];
 
 for (const [path, code] of ALLOWED) {
-  Deno.test(`${path} may say: ${code}`, () => {
+  Deno.test(`${path} may contain: ${code}`, () => {
     assert.deepEqual(violations(path, code), []);
   });
 }
 
-/** Imports that a file may not have, one each: against the layers, then against the capabilities. */
+/** Forbidden imports: first between layers, then between folders. */
 const FORBIDDEN: [path: string, code: string][] = [
   ["src/chat/cli/a.ts", `import { a } from "../wire/a.ts";`],
   ["src/chat/cli/a.ts", `import { a } from "../protocol/a.ts";`],
@@ -127,8 +147,14 @@ const FORBIDDEN: [path: string, code: string][] = [
     `// deno-lint-ignore mpcomm/layers\nimport { a } from "../host/a.ts";`,
   ],
   ["src/report/a.ts", `import { a } from "./cli/a.ts";`],
-  ["src/core/cli/a.ts", `import { a } from "../../report/cli/a.ts";`],
-  ["src/core/host/a.ts", `import type { A } from "../../multicast/host/a.ts";`],
+  ["src/cli/a.ts", `import { a } from "../report/cli/a.ts";`],
+  ["src/net/a.ts", `import type { A } from "../multicast/host/a.ts";`],
+  ["src/os/a.ts", `import { a } from "../net/a.ts";`],
+  ["src/base/a.ts", `import type { A } from "../codec/a.ts";`],
+  ["src/chat/protocol/a.ts", `import { a } from "../../os/a.ts";`],
+  ["src/manager/host/a.ts", `import { a } from "../../multicast/host/a.ts";`],
+  ["src/multicast/cli/a.ts", `import { a } from "../../peer/host/a.ts";`],
+  ["src/participant/host/a.ts", `import { a } from "../../coordinator/host/a.ts";`],
   ["src/report/a.ts", `import type { A } from "../gossip/report/a.ts";`],
   ["src/simulation/cli/a.ts", `import { a } from "../../multicast/cli/a.ts";`],
   ["src/multicast/cli/a.ts", `import { a } from "../../lab/cli/a.ts";`],
@@ -140,14 +166,14 @@ const FORBIDDEN: [path: string, code: string][] = [
 ];
 
 for (const [path, code] of FORBIDDEN) {
-  Deno.test(`${path} may not say: ${code}`, () => {
+  Deno.test(`${path} may not contain: ${code}`, () => {
     const [first, ...rest] = violations(path, code);
     assert.match(first ?? "nothing found", /import/);
     assert.deepEqual(rest, []);
   });
 }
 
-/** What a protocol may not do, and the word that the finding must name. */
+/** Impure code, and the name that the lint message must contain. */
 const IMPURE: [code: string, named: string][] = [
   [`Deno.readFileSync("x");`, "Deno"],
   [`const now = Date.now();`, "Date"],
@@ -182,7 +208,7 @@ const IMPURE: [code: string, named: string][] = [
 ];
 
 for (const [code, named] of IMPURE) {
-  Deno.test(`a protocol may not say: ${code}`, () => {
+  Deno.test(`a protocol may not contain: ${code}`, () => {
     const found = violations("src/chat/protocol/ordering/a.ts", code);
     assert.ok(found.length > 0, "nothing found");
     for (const message of found) assert.match(message, new RegExp(`: ${RegExp.escape(named)} `));
@@ -197,7 +223,7 @@ for (
     [`await new Promise((resolve) => setTimeout(resolve, 20));`, "setTimeout"],
   ] as const
 ) {
-  Deno.test(`a test of what does the same each time may not say: ${code}`, () => {
+  Deno.test(`a deterministic test may not contain: ${code}`, () => {
     const [message] = violations("tests/chat/wire/a_test.ts", code);
     assert.match(message ?? "nothing found", new RegExp(`: ${RegExp.escape(named)} `));
     assert.deepEqual(violations("tests/chat/host/a_test.ts", code), [], "a test of a host may");

@@ -40,7 +40,7 @@ Deno.test("a deno compile executable is started with the bare arguments", () => 
   const form = {
     standalone: true,
     execPath: "/usr/bin/mpcomm",
-    moduleUrl: "file:///tmp/deno-compile-mpcomm/src/core/host/self_command.ts",
+    moduleUrl: "file:///tmp/deno-compile-mpcomm/src/os/self_command.ts",
     mainUrl: "file:///tmp/deno-compile-mpcomm/main.ts",
   };
   assert.deepEqual(selfCommand(["lab"], form), { command: "/usr/bin/mpcomm", args: ["lab"] });

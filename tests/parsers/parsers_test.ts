@@ -28,7 +28,7 @@ ioTest("every decoder of a wire format is among the parsers", async () => {
   const tried = await Deno.readTextFile(new URL("wire_parsers.ts", import.meta.url));
   const decoders: string[] = [];
   for await (const path of filesBelow(source)) {
-    if (!/^\w+\/wire\//.test(path)) continue;
+    if (!/^(?:codec|\w+\/wire)\//.test(path)) continue;
     const code = await Deno.readTextFile(new URL(path, source));
     for (const [, name] of code.matchAll(/^export (?:const|function) (decode\w+)/gm)) {
       decoders.push(name!);
