@@ -1,8 +1,4 @@
-/**
- * mpcomm: run, compare and check group-communication protocols.
- *
- * @module
- */
+/** mpcomm: run, compare and check group-communication protocols. */
 
 import type { CommandTable } from "./src/cli/command.ts";
 import { startUp } from "./src/app/cli/start_up.ts";

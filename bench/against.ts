@@ -3,8 +3,6 @@
  * main figures of each protocol and of the simulator.
  *
  * `deno run -A bench/against.ts [REVISION] [--only NAME,...] [--runs N] [--json]`
- *
- * @module
  */
 
 import process from "node:process";

@@ -7,14 +7,12 @@
  * One member is away, so all messages stay in the store. Another one is online, and logs what a sender
  * multicasts at a fixed rate: during the backup, and then for as long without one. The backup goes to the
  * disk that has the store, and is restored to the same kind of store. JetStream is one server that syncs.
- *
- * @module
  */
 
 import { parseArgs } from "node:util";
+import { formatTable } from "../src/base/table.ts";
 import { pause } from "../src/os/pause.ts";
 import { RequestStream } from "../src/participant/host/request_stream.ts";
-import { formatTable } from "../src/base/table.ts";
 import { NatsCluster } from "../tests/persistent/nats_cluster.ts";
 import { write } from "./peers/output.ts";
 import { BacklogGroup } from "./peers/persistent/backlog_group.ts";
@@ -53,8 +51,10 @@ class Sender implements AsyncDisposable {
     await last;
   }
 
-  /** Sends at the fixed rate while some work runs. Returns the time of each acknowledgement in ms,
-   * sorted. */
+  /**
+   * Sends at the fixed rate while some work runs. Returns the time of each acknowledgement in ms,
+   * sorted.
+   */
   async during(work: Promise<unknown>): Promise<Float64Array> {
     let isDone = false;
     const done = work.finally(() => isDone = true);

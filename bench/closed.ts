@@ -3,15 +3,13 @@
  * turns; beside them corosync with `crypto_cipher: aes256` and `crypto_hash: sha256`, and without.
  *
  * `deno run -A bench/closed.ts [--runs 5] [--only corosync,mpcomm]`
- *
- * @module
  */
 
 import { parseArgs } from "node:util";
+import { Initiator, respond } from "../src/codec/encryption/noise.ts";
 import { Authenticator } from "../src/net/authenticator.ts";
 import { newSecret, readSecretFile } from "../src/net/secret_file.ts";
 import { selfCommand } from "../src/os/self_command.ts";
-import { Initiator, respond } from "../src/codec/encryption/noise.ts";
 import { RequestStream } from "../src/participant/host/request_stream.ts";
 import { corosync } from "./peers/corosync.ts";
 import { installed } from "./peers/installed.ts";

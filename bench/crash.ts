@@ -3,8 +3,6 @@
  * one run, the systems taking turns.
  *
  * `deno run -A bench/crash.ts [--runs 3]`, or with `--busy`: who is thought dead on a busy machine?
- *
- * @module
  */
 
 import { parseArgs } from "node:util";

@@ -3,8 +3,6 @@
  * systems over the same paths.
  *
  * `deno run -A bench/distance.ts [--runs 1] [--only CASE,...]`
- *
- * @module
  */
 
 import { parseArgs } from "node:util";

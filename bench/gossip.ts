@@ -4,8 +4,6 @@
  *
  * `deno run -A bench/gossip.ts [--runs 3] [--words 40] [--kills 3] [--nodes 20,50] [--only mpcomm,serf]
  * [--plain]`
- *
- * @module
  */
 
 import { parseArgs } from "node:util";

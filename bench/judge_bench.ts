@@ -4,18 +4,18 @@
  * The clean runs are what a judge sees most; the disordered one makes every checker look for its
  * witness and the measures sort. Run with `deno bench bench/judge_bench.ts`. Wanted: about two
  * seconds each.
- *
- * @module
  */
 
-import { checkRun } from "../src/multicast/checkers/check_run.ts";
 import { Journal } from "../src/history/journal.ts";
 import type { Run } from "../src/history/run.ts";
+import { checkRun } from "../src/multicast/checkers/check_run.ts";
 
 const DELIVERIES = 1_000_000;
 
-/** A run in which all deliver alike, with receive events, clocks and times; or each in the order of
- * its own arrivals, with some lost. */
+/**
+ * A run in which all deliver alike, with receive events, clocks and times; or each in the order of
+ * its own arrivals, with some lost.
+ */
 function makeRun(processes: number, ordered: boolean): Run {
   const messages = DELIVERIES / processes;
   const journals = Array.from({ length: processes }, (_, process) => new Journal(process));

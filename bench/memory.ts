@@ -8,12 +8,10 @@
  *
  * `deno run -A bench/memory.ts [OPTION OF LAB...]`; without options, one lab for each order, with
  * and without logs.
- *
- * @module
  */
 
-import { selfCommand } from "../src/os/self_command.ts";
 import { ORDERS } from "../src/base/process.ts";
+import { selfCommand } from "../src/os/self_command.ts";
 import { write } from "./peers/output.ts";
 
 const POLL_MS = 100;

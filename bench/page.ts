@@ -3,8 +3,6 @@
  * diagram is moved and zoomed. Prints medians, and the worst of all runs.
  *
  * `deno run -A bench/page.ts [RUNS]`
- *
- * @module
  */
 
 import { join } from "node:path";

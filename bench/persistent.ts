@@ -5,21 +5,19 @@
  * `deno run -A bench/persistent.ts [--runs 3] [--only mpcomm,redis,mosquitto,nats] [--folder DIR]`
  *
  * With `--replicated`, it is three coordinators on three NATS servers beside JetStream itself on three.
- *
- * @module
  */
 
 import { parseArgs } from "node:util";
 import { median, missing } from "./peers/measurement.ts";
 import { complain, table, write } from "./peers/output.ts";
+import { Course } from "./peers/persistent/course.ts";
+import { compile } from "./peers/persistent/executable.ts";
 import {
   type Contender,
   type Result,
   type Sizes,
   SUBSCRIBERS,
 } from "./peers/persistent/measurement.ts";
-import { compile } from "./peers/persistent/executable.ts";
-import { Course } from "./peers/persistent/course.ts";
 import { INSTALL as MOSQUITTO, mosquitto } from "./peers/persistent/mosquitto.ts";
 import { mpcomm } from "./peers/persistent/mpcomm.ts";
 import { INSTALL as NATS, nats } from "./peers/persistent/nats.ts";

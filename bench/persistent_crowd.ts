@@ -6,13 +6,11 @@
  *
  * Prints the time from sending to the line that each participant prints when its log is on disk; of
  * all messages at all participants, and of each message at its last participant.
- *
- * @module
  */
 
 import { parseArgs } from "node:util";
-import { RequestStream } from "../src/participant/host/request_stream.ts";
 import { selfCommand } from "../src/os/self_command.ts";
+import { RequestStream } from "../src/participant/host/request_stream.ts";
 import { linesOf } from "./peers/persistent/lines.ts";
 
 async function main(participants: number, messages: number, intervalMs: number): Promise<void> {

@@ -6,10 +6,9 @@
  *
  * The real protocol runs in virtual time, on a stream whose entries are computed when they are read. So
  * these are counts, and the same on every machine. Calls that are made side by side are one round trip.
- *
- * @module
  */
 
+import { formatTable } from "../src/base/table.ts";
 import { COORDINATOR_LIMITS } from "../src/persistent/protocol/limits.ts";
 import type { MemberRecord } from "../src/persistent/protocol/message_log.ts";
 import type {
@@ -20,7 +19,6 @@ import type {
 import { REPLICATION_LIMITS } from "../src/persistent/protocol/replication/limits.ts";
 import type { Call } from "../src/persistent/protocol/replication/tasks.ts";
 import { encodeEntry } from "../src/persistent/wire/stored_data.ts";
-import { formatTable } from "../src/base/table.ts";
 import { type Actor, Stage } from "../tests/persistent/protocol/replication/stage.ts";
 
 const BACKLOG_BYTES = 1e12;
@@ -41,8 +39,10 @@ const LOADS: readonly Load[] = [
   { name: "100 a second, 10 kB", messageBytes: 10_000, messagesPerEntry: 1, entryEveryMs: 10 },
 ];
 
-/** A stream with a terabyte from the last td, and a quarter of that from before. A member has been away
- * for all of it, and the leader has ended. */
+/**
+ * A stream with a terabyte from the last td, and a quarter of that from before. A member has been away
+ * for all of it, and the leader has ended.
+ */
 class Backlog {
   readonly tdMs: number;
   /** The payload that has been read. */

@@ -7,8 +7,6 @@
  * A thousand processes don't fit on one machine. So the participants are real ones, each with its port
  * and its log on disk, but they share two processes; and one disk, unless `--logs` names a folder in
  * memory, such as /dev/shm.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";
@@ -100,8 +98,10 @@ async function measureCrowd({ pid, port, folder, running }: Scene): Promise<void
   );
 }
 
-/** Runs a share of the participants. Prints a line when they are connected, and then one with the times
- * when the last of them had each message. */
+/**
+ * Runs a share of the participants. Prints a line when they are connected, and then one with the times
+ * when the last of them had each message.
+ */
 async function takePart(share: number, port: number, folder: string): Promise<void> {
   const loggedAt: number[] = [];
   const ends: Promise<void>[] = [];

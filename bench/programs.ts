@@ -3,8 +3,6 @@
  * programs: three members on one machine, of which one multicasts.
  *
  * `deno run -A bench/programs.ts [--runs 3] [--messages 10000]`
- *
- * @module
  */
 
 import { parseArgs } from "node:util";

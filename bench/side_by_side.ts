@@ -6,8 +6,6 @@
  *
  * A system can be set up in several ways. The first table takes for each line the way that was best
  * in it, of every system alike; the second one shows them all.
- *
- * @module
  */
 
 import { parseArgs } from "node:util";

@@ -4,14 +4,12 @@
  * second, and six processes at 60 multicasts a second each at more than 200 times real time.
  *
  * The figures of each case are in its name, taken from its best of some runs.
- *
- * @module
  */
 
-import { NO_FAULTS } from "../src/simulation/simulator/faults.ts";
-import type { OrderSimulationOptions } from "../src/multicast/simulator/order_simulation_options.ts";
 import { simulateOrder } from "../src/multicast/simulator/order_simulation.ts";
+import type { OrderSimulationOptions } from "../src/multicast/simulator/order_simulation_options.ts";
 import { drawOrderRun } from "../src/multicast/simulator/order_swarm.ts";
+import { NO_FAULTS } from "../src/simulation/simulator/faults.ts";
 
 const MINUTE_MS = 60_000;
 

@@ -5,8 +5,6 @@
  * `deno run -A bench/start.ts [RUNS] [EXECUTABLE]`, by default 20 of `dist/mpcomm`. They take turns,
  * so that a busy moment of the machine hits all of them. The first start, which unpacks a
  * self-extracting executable, is told on its own.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";

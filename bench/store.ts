@@ -3,8 +3,6 @@
  * clients, to three replicas on one machine in one run. The systems take turns; medians, with ranges.
  *
  * `deno run -A bench/store.ts [--runs 3] [--seconds 5] [--only mpcomm,etcd] [--folder DIR]`
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";

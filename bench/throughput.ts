@@ -3,8 +3,6 @@
  * run, with journals and checkers on, and counts only if everything that was promised holds.
  *
  * `deno run -A bench/throughput.ts [RUNS]`
- *
- * @module
  */
 
 import { selfCommand } from "../src/os/self_command.ts";

@@ -3,8 +3,6 @@
  * the same measurements on one machine in one run, the systems taking turns, as medians and ratios.
  *
  * `deno run -A bench/tokenring.ts [--runs 3] [--only mpcomm,etcd,plain] [--folder DIR] [--short]`
- *
- * @module
  */
 
 import { parseArgs } from "node:util";

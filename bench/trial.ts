@@ -2,8 +2,6 @@
  * What `mpcomm test` takes, beside its marks and beside the least that the same work can take.
  *
  * `deno run -A bench/trial.ts [RUNS] [EXECUTABLE]`, by default 3 of `dist/mpcomm`. Needs Python 3.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";

@@ -6,16 +6,14 @@
  * deno run -A scripts/baseline_costs.ts               # all simulators, which takes a while
  * deno run -A scripts/baseline_costs.ts persistent    # one of them
  * ```
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";
 import process from "node:process";
 import { selfCommand } from "../src/os/self_command.ts";
-import { WITH_BASELINE } from "./simulations.ts";
 import { reason, runCommand } from "./command.ts";
 import { runScript, UsageError } from "./command_line.ts";
+import { WITH_BASELINE } from "./simulations.ts";
 
 const FILE = fileURLToPath(new URL("../src/simulation/cli/baseline_costs.json", import.meta.url));
 

@@ -1,8 +1,6 @@
 /**
  * Bundles a program and the packages it imports as JavaScript: one file, or a folder of modules
  * that are loaded only when needed.
- *
- * @module
  */
 
 import { join, parse, relative } from "node:path";
@@ -23,8 +21,10 @@ export interface BundleOptions {
   readonly platform?: Platform;
   /** Whether to minify it, removing comments and long names. */
   readonly minify?: boolean;
-  /** Whether to write the types of what `entry` exports, with their comments, into a `.d.ts` beside
-   * it. */
+  /**
+   * Whether to write the types of what `entry` exports, with their comments, into a `.d.ts` beside
+   * it.
+   */
   readonly types?: boolean;
 }
 
@@ -80,8 +80,10 @@ export async function bundleModules(entry: string, target: string, main: string)
 /** How a module names another one: by its content, and a hash. */
 const IMPORTED = /(?<=")\.\/([\w.-]+?)(?:-[0-9A-Z]{8})?\.js(?=")/g;
 
-/** Names modules by their position in the program. The bundler's names depend on its comments,
- * which mention folders of this machine. */
+/**
+ * Names modules by their position in the program. The bundler's names depend on its comments,
+ * which mention folders of this machine.
+ */
 function withLastingNames(
   modules: ReadonlyMap<string, string>,
   entry: string,
@@ -125,8 +127,10 @@ async function packageCache(): Promise<string> {
   return info.npmCache;
 }
 
-/** Names the modules of packages by package; the bundler names them by their path in this
- * machine's cache and their registry. */
+/**
+ * Names the modules of packages by package; the bundler names them by their path in this
+ * machine's cache and their registry.
+ */
 function withoutCachePath(text: string, cache: string): string {
   for (const path of [relative(ROOT, cache), cache]) {
     text = text.replaceAll(new RegExp(`${RegExp.escape(path)}/[^/\\s"]+/`, "g"), "npm:");
@@ -138,8 +142,10 @@ function withoutCachePath(text: string, cache: string): string {
 const REQUIRE =
   /^import \{ createRequire as (\w+) \} from "node:module";\nvar __require = \1\(import\.meta\.url\);$/m;
 
-/** Loads that only when a package wants something. The bundler puts it where all modules share it, so it
- * would take an eighth of the time of each start. */
+/**
+ * Loads that only when a package wants something. The bundler puts it where all modules share it, so it
+ * would take an eighth of the time of each start.
+ */
 function withLazyRequire(text: string): string {
   return text.replace(REQUIRE, "var __require = (name) => process.getBuiltinModule(name);");
 }

@@ -6,8 +6,6 @@
  * deno task campaigns --help               # their names
  * deno task campaigns parsers --seed 7     # one, with options of its own
  * ```
- *
- * @module
  */
 
 import process from "node:process";

@@ -1,17 +1,15 @@
-/**
- * Finds this machine's Chromium.
- *
- * @module
- */
+/** Finds this machine's Chromium. */
 
 import { join } from "node:path";
 
 /** As Debian and others name it. */
 const NAMES = ["chromium", "chromium-browser", "google-chrome"];
 
-/** Features useless to a browser without a window. The address bar's suggestions are pages of
+/**
+ * Features useless to a browser without a window. The address bar's suggestions are pages of
  * their own, which take longer to start than a report. The others are from Playwright's list, which
- * this one replaces: those that would change a page, or use the network. */
+ * this one replaces: those that would change a page, or use the network.
+ */
 const DISABLED_FEATURES: readonly string[] = [
   ...["WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup"],
   ...["AimEnabled", "AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose"],

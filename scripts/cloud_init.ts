@@ -1,8 +1,4 @@
-/**
- * Puts the systemd units into the cloud-config, which must contain them in full.
- *
- * @module
- */
+/** Puts the systemd units into the cloud-config, which must contain them in full. */
 
 import { fileURLToPath } from "node:url";
 

@@ -1,8 +1,4 @@
-/**
- * Runs a command for a script and collects its output.
- *
- * @module
- */
+/** Runs a command for a script and collects its output. */
 
 import { pause } from "../src/os/pause.ts";
 

@@ -1,8 +1,4 @@
-/**
- * How build scripts read their command lines, and report errors.
- *
- * @module
- */
+/** How build scripts read their command lines, and report errors. */
 
 import process from "node:process";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
@@ -29,8 +25,10 @@ export function waitMillis(seconds: string): number {
   throw new UsageError("--wait-seconds must be a positive number");
 }
 
-/** Returns the exit code that `work` returns. If it throws, prints a line on stderr and returns 2
- * for a wrong command line, else 1. */
+/**
+ * Returns the exit code that `work` returns. If it throws, prints a line on stderr and returns 2
+ * for a wrong command line, else 1.
+ */
 export async function runScript(name: string, work: () => Promise<number>): Promise<number> {
   try {
     return await work();

@@ -1,8 +1,4 @@
-/**
- * Which commit the tree is at.
- *
- * @module
- */
+/** Which commit the tree is at. */
 
 import { type Outcome, runCommand } from "./command.ts";
 

@@ -8,8 +8,6 @@
  * ```sh
  * deno task compile --help
  * ```
- *
- * @module
  */
 
 import { dirname, join, resolve } from "node:path";
@@ -24,8 +22,8 @@ import { pack } from "./packed_part.ts";
 import { packProgram } from "./packed_program.ts";
 import { bundleProgram, MAIN } from "./program_bundle.ts";
 import { selfExtracting } from "./self_extracting.ts";
-import { inWorkFolder } from "./work_folder.ts";
 import { tryExecutable } from "./try_executable.ts";
+import { inWorkFolder } from "./work_folder.ts";
 
 const HELP = `Makes the executable.
 
@@ -81,8 +79,10 @@ async function make(job: Job): Promise<string> {
   });
 }
 
-/** Makes `product` from the bundled program, whose main module is `main`, and says which kind it
- * is and why. */
+/**
+ * Makes `product` from the bundled program, whose main module is `main`, and says which kind it
+ * is and why.
+ */
 async function makeKind(job: Job, main: string, product: string): Promise<string> {
   if (job.kind === "self-extracting") {
     await makeSelfExtracting(dirname(main), product);

@@ -1,8 +1,4 @@
-/**
- * `deno compile`, which needs a runtime archive that isn't available everywhere.
- *
- * @module
- */
+/** `deno compile`, which needs a runtime archive that isn't available everywhere. */
 
 import { reason, runCommand } from "./command.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The licenses of the packages in a bundle, which must accompany it.
- *
- * @module
- */
+/** The licenses of the packages in a bundle, which must accompany it. */
 
 import { join } from "node:path";
 import { reason, runCommand } from "./command.ts";
@@ -25,11 +21,13 @@ export async function licenseNotice(entry: string, bundled: string): Promise<str
   return licenses === "" ? "" : `/*!\n${licenses.replaceAll("*/", "* /")}\n*/\n`;
 }
 
-/** The licenses of all packages in a bundle; each once, with all packages that have it.
+/**
+ * The licenses of all packages in a bundle; each once, with all packages that have it.
  *
  * @param entry The program that was bundled.
  * @param bundled The bundle, not minified: its comments say where each part comes from.
- * @throws {Error} A package has no license, or isn't one of the program's. */
+ * @throws {Error} A package has no license, or isn't one of the program's.
+ */
 export async function licensesIn(entry: string, bundled: string): Promise<string> {
   const packages = await packagesOf(entry);
   const byText = new Map<string, string[]>();

@@ -1,8 +1,6 @@
 /**
  * Mutation testing for the simulators: changes one condition of a protocol at a time, in a temporary
  * copy of the sources, and reports whether a campaign notices. See `deno task mutate --help`.
- *
- * @module
  */
 
 import { cp } from "node:fs/promises";

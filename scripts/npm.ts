@@ -10,8 +10,6 @@
  * group.js, group.d.ts  what `import "mpcomm"` means: src/member/client/group.ts, and its types
  * LICENSES              those of the packages in the program
  * ```
- *
- * @module
  */
 
 import { join } from "node:path";

@@ -1,13 +1,11 @@
-/**
- * A part of a self-extracting file, compressed.
- *
- * @module
- */
+/** A part of a self-extracting file, compressed. */
 
 import { gzipSync } from "node:zlib";
 
-/** A part as stored in the file: a gzip stream, which may contain other data before and after it,
- * as in a package. */
+/**
+ * A part as stored in the file: a gzip stream, which may contain other data before and after it,
+ * as in a package.
+ */
 export interface PackedPart {
   /** The gzip stream. */
   readonly gzip: Uint8Array;
@@ -15,8 +13,10 @@ export interface PackedPart {
   readonly skipBytes: number;
   /** The part's size in bytes. */
   readonly sizeBytes: number;
-  /** The first half of the part's SHA-256, in hexadecimal: 128 bits identify all builds and keep
-   * the path short. */
+  /**
+   * The first half of the part's SHA-256, in hexadecimal: 128 bits identify all builds and keep
+   * the path short.
+   */
   readonly hash: string;
 }
 

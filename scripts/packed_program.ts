@@ -1,8 +1,4 @@
-/**
- * The program's modules as one part of a self-extracting file: a script that writes them.
- *
- * @module
- */
+/** The program's modules as one part of a self-extracting file: a script that writes them. */
 
 import { join } from "node:path";
 import { pack, type PackedPart } from "./packed_part.ts";

@@ -9,8 +9,6 @@
  * ```
  *
  * updates it.
- *
- * @module
  */
 
 import { join } from "node:path";

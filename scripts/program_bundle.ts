@@ -1,15 +1,11 @@
-/**
- * The program as JavaScript modules that know the commit they were made from.
- *
- * @module
- */
+/** The program as JavaScript modules that know the commit they were made from. */
 
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { bundleModules } from "./bundle.ts";
 import { commitDay, describeCommit } from "./commit.ts";
-import { MAIN_MODULE } from "./packed_program.ts";
 import { licensesIn } from "./licenses.ts";
+import { MAIN_MODULE } from "./packed_program.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
@@ -41,8 +37,10 @@ export async function bundleProgram(target: string, entry: string = MAIN): Promi
   return join(target, MAIN_MODULE);
 }
 
-/** Puts `commit` in its place in the modules. Throws an `Error` if there isn't exactly one:
- * otherwise a version would be wrong, and no one would notice. */
+/**
+ * Puts `commit` in its place in the modules. Throws an `Error` if there isn't exactly one:
+ * otherwise a version would be wrong, and no one would notice.
+ */
 export function withCommit(modules: readonly string[], commit: string): string[] {
   const places = modules.join("").split(PLACEHOLDER).length - 1;
   if (places !== 1) {

@@ -9,8 +9,6 @@
  * ```sh
  * deno task release --help
  * ```
- *
- * @module
  */
 
 import { resolve } from "node:path";
@@ -50,8 +48,10 @@ function parseJob(args: readonly string[]): ReleaseJob | null {
   };
 }
 
-/** Does what `args` ask, and returns the exit code. `program` is the program's main module, if
- * already bundled. */
+/**
+ * Does what `args` ask, and returns the exit code. `program` is the program's main module, if
+ * already bundled.
+ */
 export async function release(args: readonly string[], program?: string): Promise<number> {
   const job = parseJob(args);
   if (job !== null) return await makeRelease(job, program) === 0 ? 0 : 1;

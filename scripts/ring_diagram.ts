@@ -7,8 +7,6 @@
  * ```
  *
  * redraws it.
- *
- * @module
  */
 
 import {
@@ -48,9 +46,11 @@ export function ringDiagram(): string {
   return ["```mermaid", "stateDiagram-v2", ...lines.map((line) => `  ${line}`), "```"].join("\n");
 }
 
-/** The picture on the page.
+/**
+ * The picture on the page.
  *
- * @throws {Error} If the page has none. */
+ * @throws {Error} If the page has none.
+ */
 export function readRingDiagram(page: string): string {
   const diagram = BLOCK.exec(page)?.[0];
   if (diagram === undefined) throw new Error("There is no picture");

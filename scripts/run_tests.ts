@@ -8,8 +8,6 @@
  *
  * `deno test --parallel` uses threads instead. A child that one thread spawns holds the sockets and
  * files of all others until it calls exec, so a test may find a closed port still in use.
- *
- * @module
  */
 
 import { tmpdir } from "node:os";

@@ -4,8 +4,6 @@
  * ```sh
  * deno run -A scripts/screenshots.ts
  * ```
- *
- * @module
  */
 
 import { join } from "node:path";

@@ -12,8 +12,6 @@
  * ```
  *
  * The same input gives the same bytes: nothing in it reveals when, where or by whom it was made.
- *
- * @module
  */
 
 import type { PackedPart } from "./packed_part.ts";
@@ -72,8 +70,10 @@ function partValues(name: string, part: PackedPart): Record<string, string | num
   };
 }
 
-/** The head states offsets that depend on its own length: renders it until the length fits. This
- * ends, because a larger number never makes the head shorter. */
+/**
+ * The head states offsets that depend on its own length: renders it until the length fits. This
+ * ends, because a larger number never makes the head shorter.
+ */
 function settle(render: (length: number) => string): Uint8Array<ArrayBuffer> {
   let length = 0;
   for (;;) {

@@ -1,8 +1,4 @@
-/**
- * The shell scripts that start the bundled program, with `@PLACEHOLDERS@` in them.
- *
- * @module
- */
+/** The shell scripts that start the bundled program, with `@PLACEHOLDERS@` in them. */
 
 import { CERTIFICATE_VARIABLES, RUNTIME_VARIABLES } from "../src/os/runtime_variables.ts";
 import { SECURE_FOLDER } from "../src/os/secure_folder.ts";

@@ -7,8 +7,6 @@
  * ```
  *
  * The options are those of `mpcomm simulate`. Exit code 3: a promise was broken.
- *
- * @module
  */
 
 import process from "node:process";
@@ -33,10 +31,12 @@ export const SIMULATED: readonly (readonly string[])[] = [
   ["persistent", "--coordinators", "3"],
 ];
 
-/** Runs the campaigns, and returns the highest exit code. Without `--runs` it begins again after the
+/**
+ * Runs the campaigns, and returns the highest exit code. Without `--runs` it begins again after the
  * last one, and a signal ends it.
  *
- * @param run Runs mpcomm and returns its exit code. */
+ * @param run Runs mpcomm and returns its exit code.
+ */
 export async function runCampaigns(
   options: readonly string[],
   run: (words: readonly string[]) => Promise<number> = runProgram,

@@ -7,8 +7,6 @@
  * ```
  *
  * redraws it.
- *
- * @module
  */
 
 import {
@@ -47,8 +45,10 @@ export function stateDiagram(): string {
   ].join("\n");
 }
 
-/** What each command does in each state in which the participant doesn't wait, as a table of
- * Markdown cells. */
+/**
+ * What each command does in each state in which the participant doesn't wait, as a table of
+ * Markdown cells.
+ */
 export function commandTable(): string[][] {
   const resting = PARTICIPANT_STATES.filter((state) => OK_TABLE[state] === undefined);
   const rows = COMMANDS.map((command) => [
@@ -62,9 +62,11 @@ export function commandTable(): string[][] {
   return [["command", ...resting], ...rows];
 }
 
-/** The page's picture and the cells of its table.
+/**
+ * The page's picture and the cells of its table.
  *
- * @throws {Error} If the page has none. */
+ * @throws {Error} If the page has none.
+ */
 export function readPage(page: string): { diagram: string; table: string[][] } {
   const diagram = BLOCK.exec(page)?.[0];
   const [table] = /^\| command +\|.*\n(?:\|.*\n)+/m.exec(page) ?? [];

@@ -1,8 +1,4 @@
-/**
- * Runs an executable that was just built.
- *
- * @module
- */
+/** Runs an executable that was just built. */
 
 import { tmpdir } from "node:os";
 import { dirname, resolve } from "node:path";

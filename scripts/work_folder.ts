@@ -1,8 +1,4 @@
-/**
- * The folder where a script builds what it then moves into place.
- *
- * @module
- */
+/** The folder where a script builds what it then moves into place. */
 
 import { join } from "node:path";
 

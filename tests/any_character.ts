@@ -8,8 +8,6 @@
  *
  * fc.assert(fc.property(fc.string({ unit: ANY_CHARACTER }), (text) => text.isWellFormed()));
  * ```
- *
- * @module
  */
 
 import fc from "fast-check";
@@ -17,8 +15,10 @@ import fc from "fast-check";
 const SURROGATES = { first: 0xd800, last: 0xdfff };
 const LAST = 0x10_ffff;
 
-/** Any code point but half a surrogate pair: ASCII as often as what takes two or three bytes in UTF-8,
- * and as what takes four. */
+/**
+ * Any code point but half a surrogate pair: ASCII as often as what takes two or three bytes in UTF-8,
+ * and as what takes four.
+ */
 export const ANY_CHARACTER: fc.Arbitrary<string> = fc.oneof(
   fc.integer({ min: 0, max: 0x7f }),
   fc.integer({ min: 0x80, max: SURROGATES.first - 1 }),

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import plugin from "../scripts/lint_plugin.ts";
-import { filesBelow } from "./scripts/files_below.ts";
 import { ioTest } from "./permissions.ts";
+import { filesBelow } from "./scripts/files_below.ts";
 
 const ROOT = new URL("../", import.meta.url);
 

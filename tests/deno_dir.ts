@@ -1,8 +1,4 @@
-/**
- * Where this Deno keeps its packages.
- *
- * @module
- */
+/** Where this Deno keeps its packages. */
 
 /** The folder, for the variable DENO_DIR of a Deno that would otherwise have to fetch them again. */
 export async function denoDir(): Promise<string> {

@@ -9,8 +9,6 @@
  *   // One case.
  * }
  * ```
- *
- * @module
  */
 
 import { optionalEnv } from "./permissions.ts";

@@ -4,8 +4,6 @@
  * Whoever starts a process lends it all open files for a moment. While tests run beside each other in
  * one process, that may be the file that another test is just writing, and the system runs no file that
  * anybody has open for writing ("Text file busy"). So a child writes it, which starts nobody.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

@@ -1,12 +1,10 @@
-/**
- * Disk errors that a test can't provoke for real, injected into this process.
- *
- * @module
- */
+/** Disk errors that a test can't provoke for real, injected into this process. */
 
-/** Makes syncs of folders fail with this errno, until it is disposed of.
+/**
+ * Makes syncs of folders fail with this errno, until it is disposed of.
  *
- * @param fails Chooses which, by their numbers from 1. */
+ * @param fails Chooses which, by their numbers from 1.
+ */
 export function failFolderSyncs(code: string, fails = (_number: number) => true): Disposable {
   const { prototype } = Deno.FsFile;
   const { sync, syncSync } = prototype;

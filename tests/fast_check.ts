@@ -1,8 +1,4 @@
-/**
- * fast-check, with the seed of `seeds.ts`. `tests/deno.json` maps `fast-check` to this module.
- *
- * @module
- */
+/** fast-check, with the seed of `seeds.ts`. `tests/deno.json` maps `fast-check` to this module. */
 
 import fc from "fast-check-unseeded";
 import { firstSeed } from "./seeds.ts";

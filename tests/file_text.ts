@@ -8,8 +8,6 @@
  * void Deno.writeTextFile(path, "ready");
  * await untilFile(path, (text) => text === "ready");
  * ```
- *
- * @module
  */
 
 import { inTime } from "./news.ts";

@@ -1,15 +1,13 @@
-/**
- * Ports for tests that have to know them before somebody takes them.
- *
- * @module
- */
+/** Ports for tests that have to know them before somebody takes them. */
 
 /** Below those that the system hands out by itself, so that nobody gets one by chance. */
 const FIRST_PORT = 20_000;
 const PORTS = 12_000;
 
-/** A port is free until somebody starts that is to have it. So that nobody else takes it meanwhile, each
- * file of tests has ports of its own, of which it keeps the first one as long as it runs. */
+/**
+ * A port is free until somebody starts that is to have it. So that nobody else takes it meanwhile, each
+ * file of tests has ports of its own, of which it keeps the first one as long as it runs.
+ */
 const OWN_PORTS = 200;
 let first: number | undefined;
 let last = 0;

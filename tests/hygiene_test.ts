@@ -1,12 +1,8 @@
-/**
- * No file names the machine that it was written on, nor where that gets its packages.
- *
- * @module
- */
+/** No file names the machine that it was written on, nor where that gets its packages. */
 
 import assert from "node:assert/strict";
-import { filesBelow } from "./scripts/files_below.ts";
 import { ioTest } from "./permissions.ts";
+import { filesBelow } from "./scripts/files_below.ts";
 
 const ROOT = new URL("../", import.meta.url);
 const SKIPPED = new Set([".git", "dist", "node_modules"]);
@@ -15,8 +11,10 @@ const SKIPPED = new Set([".git", "dist", "node_modules"]);
 const HOSTS = [["registry", "npmjs", "org"], ["jsr", "io"], ["dl", "deno", "land"]]
   .map((labels) => labels.join("."));
 
-/** Home folders and folders of work that exist on one machine. `/home/NAME` in capitals and the
- * like of it, as a placeholder, is fine. */
+/**
+ * Home folders and folders of work that exist on one machine. `/home/NAME` in capitals and the
+ * like of it, as a placeholder, is fine.
+ */
 const MACHINE_PATH = /(?<![\w.~$}@-])\/(?:home\/[a-z_]\w*|Users\/[a-z]\w*|root|work)\/[\w.]/;
 
 /** Returns what a text should not name, or undefined. */

@@ -10,8 +10,6 @@
  * setTimeout(() => (lines.push("ready"), news.tell()));
  * await news.until('"ready"', () => lines.includes("ready"));
  * ```
- *
- * @module
  */
 
 /** No test waits longer than this for one thing, however busy the machine is. */
@@ -55,8 +53,10 @@ export class News {
     this.tell();
   }
 
-  /** Looks now and at all news, until there is something. Throws an `Error` if nothing more can come,
-   * or it takes too long. */
+  /**
+   * Looks now and at all news, until there is something. Throws an `Error` if nothing more can come,
+   * or it takes too long.
+   */
   async until<T>(what: string, find: () => T | Nothing): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const look = () => {

@@ -8,8 +8,6 @@
  *
  * A test module must also load without permissions. So it imports the files that it needs at the
  * top level (`with { type: "text" }`), and looks for tools only if `HAS_PERMISSIONS`.
- *
- * @module
  */
 
 import { useTemporaryStateHome } from "./state_home.ts";

@@ -1,8 +1,4 @@
-/**
- * Keeps what commands store between runs out of the developer's home.
- *
- * @module
- */
+/** Keeps what commands store between runs out of the developer's home. */
 
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";

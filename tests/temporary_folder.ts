@@ -1,8 +1,4 @@
-/**
- * A folder for a test.
- *
- * @module
- */
+/** A folder for a test. */
 
 /** A folder that is gone when the test is over; as text, its path. */
 export class TemporaryFolder implements Disposable {

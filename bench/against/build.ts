@@ -1,8 +1,6 @@
 /**
  * Builds the executables that are compared, each with its own `deno task compile`, outside the
  * repository.
- *
- * @module
  */
 
 import { join } from "node:path";

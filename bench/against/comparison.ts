@@ -1,8 +1,4 @@
-/**
- * Compares the runs of two builds: their ratio, and whether noise explains the difference.
- *
- * @module
- */
+/** Compares the runs of two builds: their ratio, and whether noise explains the difference. */
 
 import { median } from "../peers/measurement.ts";
 
@@ -51,8 +47,10 @@ export function compare(
   return { ratio, verdict: ratio <= SUSPICIOUS_RATIO ? "possible loss" : "within noise" };
 }
 
-/** The exact one-sided Mann-Whitney U test: the probability that `low` ranks this far below `high`
- * if both come from one distribution. Ties count against a difference. */
+/**
+ * The exact one-sided Mann-Whitney U test: the probability that `low` ranks this far below `high`
+ * if both come from one distribution. Ties count against a difference.
+ */
 export function pValueOfLower(low: readonly number[], high: readonly number[]): number {
   const u = low.reduce((sum, value) => sum + high.filter((other) => value >= other).length, 0);
   const known = new Map<string, number>();

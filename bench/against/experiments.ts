@@ -4,8 +4,6 @@
  *
  * As a program, it runs one experiment and prints its values as a JSON array:
  * `deno run -A bench/against/experiments.ts NAME EXECUTABLE FOLDER`
- *
- * @module
  */
 
 import { run as runGossip } from "../peers/gossip/course.ts";

@@ -1,7 +1,5 @@
 /**
  * Runs an experiment on two builds in turns, and turns the runs into one result for each figure.
- *
- * @module
  */
 
 import { median } from "../peers/measurement.ts";
@@ -39,8 +37,10 @@ export interface Series {
   measure(side: Side, run: number): Promise<readonly unknown[]>;
 }
 
-/** Runs the series. The build that goes first alternates, so that drift affects both alike. One run
- * that fails ends it: the median of the remaining runs would hide the failure. */
+/**
+ * Runs the series. The build that goes first alternates, so that drift affects both alike. One run
+ * that fails ends it: the median of the remaining runs would hide the failure.
+ */
 export async function runSeries(series: Series): Promise<FigureResult[]> {
   const { figures, runs, unavailable } = series;
   const sides: Side[] = unavailable === null ? ["earlier", "today"] : ["today"];

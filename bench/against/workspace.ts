@@ -1,8 +1,6 @@
 /**
  * A temporary folder and the commands that run in it. Each command leads its own process group, so
  * a timeout or a signal also ends the processes that it started.
- *
- * @module
  */
 
 import { rmSync } from "node:fs";

@@ -1,8 +1,4 @@
-/**
- * Measures corosync: closed process groups (CPG) in agreed order, one daemon a member.
- *
- * @module
- */
+/** Measures corosync: closed process groups (CPG) in agreed order, one daemon a member. */
 
 import { fileURLToPath } from "node:url";
 import { combine, type Contender, type Measurement, missing, runTool } from "./measurement.ts";
@@ -37,9 +33,11 @@ export async function missingForCorosync(): Promise<string[]> {
   return Deno.uid() === 0 ? absent : [...absent, "the rights of root"];
 }
 
-/** Builds the driver in a folder.
+/**
+ * Builds the driver in a folder.
  *
- * @param isClosed Whether messages are encrypted and authenticated. */
+ * @param isClosed Whether messages are encrypted and authenticated.
+ */
 export async function corosync(folder: string, isClosed = false): Promise<Contender[]> {
   const bench = `${folder}/cpg_bench`;
   const source = fileURLToPath(new URL("corosync/cpg_bench.c", import.meta.url));

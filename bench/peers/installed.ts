@@ -1,8 +1,4 @@
-/**
- * Which of the other systems are on this machine.
- *
- * @module
- */
+/** Which of the other systems are on this machine. */
 
 import { INSTALL as COROSYNC, missingForCorosync } from "./corosync.ts";
 import { INSTALL as JGROUPS, missingForJgroups } from "./jgroups.ts";

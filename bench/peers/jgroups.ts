@@ -1,10 +1,7 @@
-/**
- * Measures JGroups: SEQUENCER over NAKACK, one virtual machine a member.
- *
- * @module
- */
+/** Measures JGroups: SEQUENCER over NAKACK, one virtual machine a member. */
 
 import { fileURLToPath } from "node:url";
+import { type JGroupsStack, stackXml } from "./jgroups/stack.ts";
 import {
   combine,
   type Contender,
@@ -13,7 +10,6 @@ import {
   type Outcome,
   runTool,
 } from "./measurement.ts";
-import { type JGroupsStack, stackXml } from "./jgroups/stack.ts";
 
 /** The library. */
 export const JAR = "/usr/share/java/jgroups.jar";

@@ -1,7 +1,5 @@
 /**
  * Which mpcomm a driver measures. Drivers default to `selfCommand`, which runs this source tree.
- *
- * @module
  */
 
 import type { SelfCommand } from "../../src/os/self_command.ts";

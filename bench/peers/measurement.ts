@@ -1,8 +1,4 @@
-/**
- * What is measured, of whichever system, and what comes out of it.
- *
- * @module
- */
+/** What is measured, of whichever system, and what comes out of it. */
 
 import { pause } from "../../src/os/pause.ts";
 
@@ -27,8 +23,10 @@ export interface Measurement {
 export interface Result {
   /** The slowest member's messages delivered a second, from its first delivery to its last. */
   readonly perSecond: number;
-  /** From multicast to own delivery, in microseconds: of one sender; of several, the median of their
-   * p50 and the largest of their p99. */
+  /**
+   * From multicast to own delivery, in microseconds: of one sender; of several, the median of their
+   * p50 and the largest of their p99.
+   */
   readonly p50Us: number;
   readonly p99Us: number;
 }
@@ -54,9 +52,11 @@ interface MemberReport {
   readonly own?: { readonly p50: number; readonly p99: number };
 }
 
-/** The members' reports as one result; `failed` if one is missing.
+/**
+ * The members' reports as one result; `failed` if one is missing.
  *
- * @throws {Error} if two members delivered in different orders, or not everything. */
+ * @throws {Error} if two members delivered in different orders, or not everything.
+ */
 export function combine(lines: readonly string[], measurement: Measurement): Outcome {
   if (lines.length !== measurement.members) return "failed";
   const reports = lines.map((line) => JSON.parse(line) as MemberReport);
@@ -82,9 +82,11 @@ export function median(values: readonly number[]): number {
   return ((sorted[last >> 1] ?? NaN) + (sorted[(last + 1) >> 1] ?? NaN)) / 2;
 }
 
-/** Waits for `work`.
+/**
+ * Waits for `work`.
  *
- * @throws {Error} if it takes too long. */
+ * @throws {Error} if it takes too long.
+ */
 export async function within<Value>(ms: number, work: Promise<Value>): Promise<Value> {
   const done = new AbortController();
   const isLate = pause(ms, done.signal).then(() => {

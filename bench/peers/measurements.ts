@@ -1,8 +1,4 @@
-/**
- * What is measured of groups on one machine.
- *
- * @module
- */
+/** What is measured of groups on one machine. */
 
 import type { Measurement } from "./measurement.ts";
 

@@ -1,11 +1,7 @@
-/**
- * Measures mpcomm as a user runs it: a lab of real processes, with journals and checkers on.
- *
- * @module
- */
+/** Measures mpcomm as a user runs it: a lab of real processes, with journals and checkers on. */
 
-import type { RunEvent } from "../../src/report/run_event.ts";
 import { selfCommand } from "../../src/os/self_command.ts";
+import type { RunEvent } from "../../src/report/run_event.ts";
 import type { Launcher } from "./launcher.ts";
 import type { Contender, Measurement, Outcome } from "./measurement.ts";
 

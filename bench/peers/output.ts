@@ -1,8 +1,4 @@
-/**
- * What benchmarks print: results on stdout, in Markdown, and progress and complaints on stderr.
- *
- * @module
- */
+/** What benchmarks print: results on stdout, in Markdown, and progress and complaints on stderr. */
 
 const encoder = new TextEncoder();
 

@@ -1,8 +1,4 @@
-/**
- * Runs a campaign until it fails for the first time.
- *
- * @module
- */
+/** Runs a campaign until it fails for the first time. */
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";

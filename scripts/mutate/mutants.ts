@@ -1,8 +1,4 @@
-/**
- * Lists the mutants of source files.
- *
- * @module
- */
+/** Lists the mutants of source files. */
 
 import { join } from "node:path";
 import { reason, runCommand } from "../command.ts";

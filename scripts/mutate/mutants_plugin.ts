@@ -1,8 +1,6 @@
 /**
  * A lint plugin that finds the mutants of a file, because `deno lint` is the only way for a script
  * to use Deno's parser. Each diagnostic's message is an {@linkcode Edit} in JSON.
- *
- * @module
  */
 
 /** The ways to mutate: negate a condition, replace it by a constant, or delete a statement. */

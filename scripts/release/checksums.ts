@@ -1,8 +1,4 @@
-/**
- * The list of checksums for `sha256sum -c` and `shasum -a 256 -c`.
- *
- * @module
- */
+/** The list of checksums for `sha256sum -c` and `shasum -a 256 -c`. */
 
 import { join } from "node:path";
 

@@ -1,8 +1,6 @@
 /**
  * What goes with the executables: the licenses, and the man page and completions as the program
  * itself prints them.
- *
- * @module
  */
 
 import { dirname, join } from "node:path";
@@ -10,8 +8,10 @@ import { BUNDLE_FLAGS } from "../../src/os/self_command.ts";
 import { runCommand } from "../command.ts";
 import { licensesOfProgram } from "../program_bundle.ts";
 
-/** Each file, by path in the release, and how to get its text from the bundled program's main
- * module. */
+/**
+ * Each file, by path in the release, and how to get its text from the bundled program's main
+ * module.
+ */
 export const DOCUMENTS: Readonly<Record<string, (main: string) => Promise<string>>> = {
   "LICENSE": () => Deno.readTextFile(new URL("../../LICENSE", import.meta.url)),
   "THIRD_PARTY_LICENSES": (main) => licensesOfProgram(dirname(main)),
@@ -21,8 +21,10 @@ export const DOCUMENTS: Readonly<Record<string, (main: string) => Promise<string
   "completions/mpcomm.fish": (main) => printed(main, ["completion", "fish"]),
 };
 
-/** Writes the document `path` below `folder`, for the bundled program with the main module `main`.
- * Throws an `Error` with a one-line message if that fails. */
+/**
+ * Writes the document `path` below `folder`, for the bundled program with the main module `main`.
+ * Throws an `Error` with a one-line message if that fails.
+ */
 export async function writeDocument(path: string, main: string, folder: string): Promise<void> {
   const text = await DOCUMENTS[path]!(main);
   const target = join(folder, path);

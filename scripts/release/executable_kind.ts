@@ -1,8 +1,4 @@
-/**
- * What an executable is for, from its first bytes.
- *
- * @module
- */
+/** What an executable is for, from its first bytes. */
 
 /** Format and machine; macOS on arm64 runs only signed executables. */
 export type ExecutableKind = "ELF x86_64" | "ELF arm64" | "Mach-O x86_64" | "Mach-O arm64, signed";
@@ -24,8 +20,10 @@ const FIRST_COMMAND = 32;
 /** The load command that locates the signature. */
 const CODE_SIGNATURE = 0x1d;
 
-/** Returns what `bytes` are: an {@linkcode ExecutableKind} for a release's platforms, or another
- * text that says what is wrong. */
+/**
+ * Returns what `bytes` are: an {@linkcode ExecutableKind} for a release's platforms, or another
+ * text that says what is wrong.
+ */
 export function executableKind(bytes: Uint8Array<ArrayBuffer>): string {
   if (bytes.length < FIRST_COMMAND) return "no executable";
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,8 +1,4 @@
-/**
- * Makes the files of a release, as many as possible.
- *
- * @module
- */
+/** Makes the files of a release, as many as possible. */
 
 import { dirname, join } from "node:path";
 import process from "node:process";
@@ -12,12 +8,12 @@ import { denoCompile } from "../deno_compile.ts";
 import { type PackedProgram, packProgram } from "../packed_program.ts";
 import { bundleProgram } from "../program_bundle.ts";
 import { selfExtracting } from "../self_extracting.ts";
+import { tryExecutable } from "../try_executable.ts";
 import { inWorkFolder } from "../work_folder.ts";
 import { checksums } from "./checksums.ts";
 import { DOCUMENTS, writeDocument } from "./documents.ts";
 import { EXECUTABLES, type Platform, PLATFORMS, WINDOWS } from "./platforms.ts";
 import { fetchRuntime } from "./runtime.ts";
-import { tryExecutable } from "../try_executable.ts";
 
 /** What to make. */
 export interface ReleaseJob {
@@ -31,8 +27,10 @@ export interface ReleaseJob {
   readonly waitMs: number;
 }
 
-/** Makes everything possible, reports it, and returns how many things failed. Bundles the program,
- * unless `program` is its main module. */
+/**
+ * Makes everything possible, reports it, and returns how many things failed. Bundles the program,
+ * unless `program` is its main module.
+ */
 export async function makeRelease(job: ReleaseJob, program?: string): Promise<number> {
   return await inWorkFolder(job.out, ".release-", async (work) => {
     const main = program ?? await bundleProgram(join(work, ".program"));
@@ -119,8 +117,10 @@ class Release {
     say(remark ? `${path}: ${remark}` : path);
   }
 
-  /** Moves the results to their place, and removes what an earlier release left there: the
-   * checksums would not cover it. Other files stay. */
+  /**
+   * Moves the results to their place, and removes what an earlier release left there: the
+   * checksums would not cover it. Other files stay.
+   */
   async #publish(): Promise<void> {
     for (const path of ["SHA256SUMS", ...EXECUTABLES, ...Object.keys(DOCUMENTS)]) {
       const target = join(this.#job.out, path);

@@ -1,8 +1,4 @@
-/**
- * A pinned package from the npm registry: any other under its name is refused.
- *
- * @module
- */
+/** A pinned package from the npm registry: any other under its name is refused. */
 
 import { dirname, join } from "node:path";
 import { type Outcome, runCommand } from "../command.ts";
@@ -99,8 +95,10 @@ function npmReason({ stderr }: Outcome): string {
   return told ?? lines[0] ?? "no reason was given";
 }
 
-/** Writes `bytes` to `path`, which is never seen half-written. An unwritable cache only costs the
- * next release time. */
+/**
+ * Writes `bytes` to `path`, which is never seen half-written. An unwritable cache only costs the
+ * next release time.
+ */
 async function keep(bytes: Uint8Array, path: string): Promise<void> {
   const unfinished = `${path}.${crypto.randomUUID()}`;
   try {

@@ -1,8 +1,4 @@
-/**
- * The platforms of a release, and the Deno of each.
- *
- * @module
- */
+/** The platforms of a release, and the Deno of each. */
 
 import type { ExecutableKind } from "./executable_kind.ts";
 import type { PinnedPackage } from "./npm_package.ts";

@@ -1,8 +1,4 @@
-/**
- * The Deno of another platform, as stored in its package.
- *
- * @module
- */
+/** The Deno of another platform, as stored in its package. */
 
 import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";

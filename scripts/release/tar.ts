@@ -1,8 +1,4 @@
-/**
- * Finds a file in a tar archive.
- *
- * @module
- */
+/** Finds a file in a tar archive. */
 
 /** The archive consists of blocks of this size; a file has a header of one block, then its data. */
 const BLOCK_BYTES = 512;

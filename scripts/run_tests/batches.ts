@@ -3,8 +3,6 @@
  *
  * `deno test` starts an isolate for each module that it is given. Starting one, loading the program
  * and warming up the JIT compiler takes longer than the tests of most files.
- *
- * @module
  */
 
 import { join } from "node:path";
@@ -23,8 +21,10 @@ export interface Batch {
   readonly path: string;
 }
 
-/** Writes modules into `folder` that together import all `files`, which are relative to `root`.
- * Returns them in the order in which they should start. */
+/**
+ * Writes modules into `folder` that together import all `files`, which are relative to `root`.
+ * Returns them in the order in which they should start.
+ */
 export async function writeBatches(
   root: string,
   files: readonly string[],

@@ -1,8 +1,6 @@
 /**
  * Preloaded into every test module. If a module calls `Deno.exit(0)` while it loads, `deno test`
  * skips all of its tests and reports success.
- *
- * @module
  */
 
 Deno.exit = (code?: number): never => {

@@ -1,8 +1,4 @@
-/**
- * Which test files belong to which suite. Paths are relative to the project's root.
- *
- * @module
- */
+/** Which test files belong to which suite. Paths are relative to the project's root. */
 
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -6,8 +6,6 @@
  *
  * console.assert(formatAddress({ host: "::1", port: 5678 }) === "[::1]:5678");
  * ```
- *
- * @module
  */
 
 /** A UDP or TCP endpoint. The host is a name or an IP literal; IPv6 has no brackets. */

@@ -9,8 +9,6 @@
  * assert(first !== undefined, "the list has a first element");
  * console.assert(first + 1 === 8);
  * ```
- *
- * @module
  */
 
 /** An invariant of this program does not hold. Only the test runner catches it. */

@@ -1,8 +1,4 @@
-/**
- * Exponential backoff, without jitter.
- *
- * @module
- */
+/** Exponential backoff, without jitter. */
 
 import type { Millis } from "./process.ts";
 

@@ -12,8 +12,6 @@
  * TABLE_FULL.hit();
  * console.assert(TABLE_FULL.times === 1);
  * ```
- *
- * @module
  */
 
 export class CoveragePoint {

@@ -9,8 +9,6 @@
  * queue.push(10, "early");
  * console.assert(queue.nextDue === 10 && queue.pop() === "early");
  * ```
- *
- * @module
  */
 
 import { assert } from "./assert.ts";
@@ -40,8 +38,10 @@ export class DueQueue<Item> {
     return this.#heap[0]?.due ?? Infinity;
   }
 
-  /** Adds an item. Among items due at the same time, the lowest rank comes first; by default, that
-   * is the one added first. */
+  /**
+   * Adds an item. Among items due at the same time, the lowest rank comes first; by default, that
+   * is the one added first.
+   */
   push(due: number, item: Item, rank = this.#nextRank++): void {
     assert(!Number.isNaN(due), "an item is due at a point in time");
     const entry = { due, rank, item };

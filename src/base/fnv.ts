@@ -1,8 +1,4 @@
-/**
- * The 32-bit FNV-1a hash (Fowler, Noll and Vo). It is not cryptographic.
- *
- * @module
- */
+/** The 32-bit FNV-1a hash (Fowler, Noll and Vo). It is not cryptographic. */
 
 const OFFSET_BASIS = 0x811c9dc5;
 const PRIME = 0x01000193;

@@ -7,8 +7,6 @@
  * console.assert(canonicalJson({ b: 1, a: [2] }) === canonicalJson({ a: [2], b: 1 }));
  * console.assert(briefJson("x".repeat(20), 10) === '"xxxxxx...');
  * ```
- *
- * @module
  */
 
 /**

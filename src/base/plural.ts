@@ -1,8 +1,4 @@
-/**
- * Counts in English messages.
- *
- * @module
- */
+/** Counts in English messages. */
 
 /** Formats an integer with thousands separators, such as `12,345`, whatever the locale. */
 export function formatInteger(value: number): string {

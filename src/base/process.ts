@@ -1,14 +1,12 @@
-/**
- * Types shared by all protocols: participants and units.
- *
- * @module
- */
+/** Types shared by all protocols: participants and units. */
 
 /** A process of the group: its index in the member list, from 0. */
 export type ProcessId = number;
 
-/** The most processes that the logs of a folder may mention. Some checks take time proportional to
- * processes times deliveries. */
+/**
+ * The most processes that the logs of a folder may mention. Some checks take time proportional to
+ * processes times deliveries.
+ */
 export const MAX_LOGGED_PROCESSES = 5000;
 
 /**

@@ -12,8 +12,6 @@
  * console.assert(die >= 1 && die <= 6);
  * console.assert(new Random(42).fork(0, 1).uint32() === new Random([42, 0, 1]).uint32());
  * ```
- *
- * @module
  */
 
 import { splitMix64, Xoshiro128 } from "./xoshiro128.ts";

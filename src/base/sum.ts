@@ -1,8 +1,4 @@
-/**
- * Sums. Values are added in iteration order, so floating-point results are reproducible.
- *
- * @module
- */
+/** Sums. Values are added in iteration order, so floating-point results are reproducible. */
 
 /** Returns the sum of the values, or 0 if there are none. */
 export function sum(values: Iterable<number>): number {

@@ -9,8 +9,6 @@
  * });
  * console.assert(table === "order    rounds\nnone        300\nlamport       7");
  * ```
- *
- * @module
  */
 
 export interface TableOptions {

@@ -7,8 +7,6 @@
  * 32-bit integer arithmetic, so its output is the same on every machine and engine.
  *
  * Not for secrets: four outputs reveal all that follow.
- *
- * @module
  */
 
 import { assert } from "./assert.ts";
@@ -31,8 +29,10 @@ export class Xoshiro128 {
     assert((this.#a | this.#b | this.#c | this.#d) !== 0, "the state is not all zero");
   }
 
-  /** A generator whose state is the first two outputs of SplitMix64, as its authors recommend.
-   * Different seeds (64 bits) give different states, because SplitMix64 steps are bijective. */
+  /**
+   * A generator whose state is the first two outputs of SplitMix64, as its authors recommend.
+   * Different seeds (64 bits) give different states, because SplitMix64 steps are bijective.
+   */
   static seeded(seed: bigint): Xoshiro128 {
     const low = splitMix64(seed);
     const high = splitMix64(seed + GAMMA);
@@ -66,8 +66,10 @@ export class Xoshiro128 {
   }
 }
 
-/** The first output of SplitMix64 from state `seed`: a bijection of 64-bit integers in which every
- * bit of the seed changes about half of the result's. */
+/**
+ * The first output of SplitMix64 from state `seed`: a bijection of 64-bit integers in which every
+ * bit of the seed changes about half of the result's.
+ */
 export function splitMix64(seed: bigint): bigint {
   let z = BigInt.asUintN(64, seed + GAMMA);
   z = BigInt.asUintN(64, (z ^ (z >> 30n)) * 0xbf58476d1ce4e5b9n);

@@ -72,8 +72,10 @@ export function sendReportToLab(html: string): void {
   sendToLab({ type: "end" });
 }
 
-/** Sends the files of a folder to the lab, in a folder called `name`. The file called `last` is
- * sent last. */
+/**
+ * Sends the files of a folder to the lab, in a folder called `name`. The file called `last` is
+ * sent last.
+ */
 export async function sendFolderToLab(folder: string, name: string, last: string): Promise<void> {
   const files = Array.from(Deno.readDirSync(folder)).filter(({ isFile }) => isFile)
     .map((entry) => entry.name).filter((file) => file !== last);

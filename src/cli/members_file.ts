@@ -10,15 +10,13 @@
  *
  * `typed_files` describes the other accepted formats. This module is in the `cli` layer because
  * names and addresses have the same syntax as on the command line.
- *
- * @module
  */
 
 import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
 import { inContext, readTextFile } from "../os/files.ts";
-import { quote } from "./quote.ts";
-import { type Entry, FileSchema } from "./config_files/file_schema.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
+import { type Entry, FileSchema } from "./config_files/file_schema.ts";
+import { quote } from "./quote.ts";
 import { parseLenientAddress } from "./values/address.ts";
 import { parseName } from "./values/keywords.ts";
 

@@ -108,8 +108,10 @@ function valueOption<T>(
   return withAliases(declared, (name) => option(name, value, { description: [text(description)] }));
 }
 
-/** Creates an option's parser and makes it accept the aliases. Optique's own aliases can't be hidden
- * from the help, so an alias is replaced with the standard name just before parsing. */
+/**
+ * Creates an option's parser and makes it accept the aliases. Optique's own aliases can't be hidden
+ * from the help, so an alias is replaced with the standard name just before parsing.
+ */
 function withAliases<T, State>(
   declared: DeclaredName,
   create: (name: OptionName) => Parser<"sync", T, State>,

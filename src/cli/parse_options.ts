@@ -5,9 +5,9 @@ import { parse } from "@optique/core/parser";
 import { findSimilar } from "@optique/core/suggestion";
 import { extractOptionNames } from "@optique/core/usage";
 import type { Command } from "./command.ts";
+import { UsageError } from "./exit_codes.ts";
 import type { OutputOptions } from "./options.ts";
 import { oneLine, quote } from "./quote.ts";
-import { UsageError } from "./exit_codes.ts";
 
 /**
  * Parses and checks a command's options.

@@ -1,8 +1,8 @@
 /** Generates random chat lines as a Poisson process, like the original program. */
 
-import { type LinkClock, type LinkTimer, SYSTEM_CLOCK } from "../net/emulation/link_clock.ts";
 import type { Millis } from "../base/process.ts";
 import type { Random } from "../base/random.ts";
+import { type LinkClock, type LinkTimer, SYSTEM_CLOCK } from "../net/emulation/link_clock.ts";
 
 // deno-fmt-ignore
 const WORDS = [

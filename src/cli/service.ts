@@ -14,11 +14,11 @@
  */
 
 import { object } from "@optique/core/constructs";
-import type { Authenticator } from "../net/authenticator.ts";
-import type { Metrics } from "../os/metrics.ts";
-import type { MetricsServer, Readiness } from "../net/metrics_server.ts";
-import { ServiceNotifier } from "../os/systemd_notify.ts";
 import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
+import type { Authenticator } from "../net/authenticator.ts";
+import type { MetricsServer, Readiness } from "../net/metrics_server.ts";
+import type { Metrics } from "../os/metrics.ts";
+import { ServiceNotifier } from "../os/systemd_notify.ts";
 import { AUTHENTICATOR_METRICS } from "./common_metrics.ts";
 import { defaulted, maybe, type OutputOptions } from "./options.ts";
 import { LOG_FORMATS, type Terminal } from "./terminal/terminal.ts";

@@ -9,18 +9,16 @@
  * ```
  *
  * `typed_files` describes the other accepted formats.
- *
- * @module
  */
 
-import { fileReason, inContext, readTextFile } from "../os/files.ts";
 import { combineLinks, parseLinkSpec, PERFECT_LINK } from "../net/emulation/link_spec.ts";
 import { BUILT_IN_TOPOLOGIES } from "../net/emulation/topologies.ts";
 import { createTopology, type DirectedLink, type Topology } from "../net/emulation/topology.ts";
-import { type Entry, FileSchema } from "./config_files/file_schema.ts";
-import { quote } from "./quote.ts";
+import { fileReason, inContext, readTextFile } from "../os/files.ts";
 import { readEntries, type Warn } from "./config_files/config_file.ts";
+import { type Entry, FileSchema } from "./config_files/file_schema.ts";
 import { UsageError } from "./exit_codes.ts";
+import { quote } from "./quote.ts";
 
 /** Large enough for a full mesh of 150 regions. */
 const MAX_FILE_BYTES = 2 ** 20;

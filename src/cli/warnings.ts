@@ -1,12 +1,5 @@
-/**
- * Warnings shared by commands.
- *
- * @module
- */
+/** Warnings shared by commands. */
 
-import type { Authenticator, Refusal, Refusals } from "../net/authenticator.ts";
-import { externalHosts, isOwnHost } from "../net/own_addresses.ts";
-import { isIP, resolveHost } from "../net/resolve.ts";
 import {
   type Address,
   advertisedAddress,
@@ -16,6 +9,9 @@ import {
   wildcardHostFor,
 } from "../base/address.ts";
 import type { Millis } from "../base/process.ts";
+import type { Authenticator, Refusal, Refusals } from "../net/authenticator.ts";
+import { externalHosts, isOwnHost } from "../net/own_addresses.ts";
+import { isIP, resolveHost } from "../net/resolve.ts";
 import type { GroupMember } from "./members_file.ts";
 import { nameList } from "./quote.ts";
 import type { Terminal } from "./terminal/terminal.ts";

@@ -13,12 +13,10 @@
  * reader.push(frame.subarray(3));
  * console.assert((decodeValue(reader.read()!) as { type: string }).type === "list");
  * ```
- *
- * @module
  */
 
-import { encodeValue } from "./msgpack.ts";
 import { SEALED_PROLOGUE } from "./encryption/envelope.ts";
+import { encodeValue } from "./msgpack.ts";
 
 /**
  * The default limit on a message, excluding its length field. Reading needs twice a message's size
@@ -200,9 +198,11 @@ export class FrameReader {
     if (this.#buffer.length > IDLE_CAPACITY_BYTES) this.#buffer = new Uint8Array(0);
   }
 
-  /** Moves pending bytes to the front of the buffer, or of one twice as large. It reuses the buffer
+  /**
+   * Moves pending bytes to the front of the buffer, or of one twice as large. It reuses the buffer
    * only if at least half of it has been read, so each byte is copied a constant number of times,
-   * whatever the size of the chunks. */
+   * whatever the size of the chunks.
+   */
   #makeRoom(bytes: number): void {
     const pending = this.pendingBytes;
     const needed = pending + bytes;

@@ -154,8 +154,10 @@ export class MsgpackReader {
     return FLOAT.getFloat64(0);
   }
 
-  /** Reads a big-endian integer of 1, 2, 4 or 8 bytes. A DataView per message would cost more than
-   * reading all its numbers. */
+  /**
+   * Reads a big-endian integer of 1, 2, 4 or 8 bytes. A DataView per message would cost more than
+   * reading all its numbers.
+   */
   #unsigned(width: number): number {
     const bytes = this.#bytes;
     const at = this.#at;

@@ -1,8 +1,4 @@
-/**
- * The identity of an operating system process, as sent to other processes.
- *
- * @module
- */
+/** The identity of an operating system process, as sent to other processes. */
 
 import { type Check, integer, record, text } from "./validation.ts";
 

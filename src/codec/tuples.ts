@@ -9,8 +9,6 @@
  * console.assert(member.write({ age: 36, name: "Ada" }).join() === "Ada,36");
  * console.assert(member.read(["Ada", 36]).age === 36);
  * ```
- *
- * @module
  */
 
 import { type Check, integer, invalidField } from "./validation.ts";

@@ -14,8 +14,6 @@
  * ```
  *
  * Unknown fields are dropped, so that a later version may add some.
- *
- * @module
  */
 
 import type { Address } from "../base/address.ts";
@@ -159,8 +157,10 @@ export function messages<M extends { readonly type: string }>(
   };
 }
 
-/** A UDP or TCP endpoint that can be sent to, or an unspecified host with a port. The host is a
- * name or IP literal in ASCII (an international name in its encoded form). */
+/**
+ * A UDP or TCP endpoint that can be sent to, or an unspecified host with a port. The host is a
+ * name or IP literal in ASCII (an international name in its encoded form).
+ */
 export const address: Check<Address> = record<Address>({
   host: (value, field) => {
     if (typeof value !== "string" || !/^[A-Za-z0-9._:%-]{1,253}$/.test(value)) {

@@ -17,14 +17,12 @@
  * console.assert(senders[0]?.delivered === 1 && senders[1]?.skips === 1);
  * console.assert(firstSkip?.position === 1);
  * ```
- *
- * @module
  */
 
 import type { DigestDelivery, DigestSummary, SenderSummary } from "../base/digest_summary.ts";
 import type { Millis, ProcessId } from "../base/process.ts";
-import { SequenceHash, SetHash } from "./message_hash.ts";
 import type { Recorder } from "./journal.ts";
+import { SequenceHash, SetHash } from "./message_hash.ts";
 
 export type { DigestDelivery, DigestSummary, SenderSummary };
 

@@ -1,8 +1,4 @@
-/**
- * Finds duplicate keys in a JSON object. `JSON.parse` silently keeps the last value.
- *
- * @module
- */
+/** Finds duplicate keys in a JSON object. `JSON.parse` silently keeps the last value. */
 
 import type { JsonObject } from "./json_values.ts";
 

@@ -13,8 +13,6 @@
  * journal.deliver(0, 1, 17, 1732100000184);
  * console.assert(journal.length === 3 && journal.kindAt(2) === "deliver");
  * ```
- *
- * @module
  */
 
 import type { Millis, ProcessId } from "../base/process.ts";

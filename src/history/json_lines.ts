@@ -11,8 +11,6 @@
  *
  * Logs are streamed and line length is limited, so that neither a huge log nor a file without line
  * breaks can exhaust the memory.
- *
- * @module
  */
 
 import type { ViewRecord } from "../base/view_record.ts";

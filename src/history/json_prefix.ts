@@ -10,8 +10,6 @@
  *
  * `JSON.parse` is no help, because only the wording of its error shows whether the text ended
  * early. The grammar is that of RFC 8259.
- *
- * @module
  */
 
 import { type JsonObject, parseObject } from "./json_values.ts";

@@ -7,8 +7,6 @@
  * ```
  *
  * Spreadsheets separate columns by commas, semicolons or tabs, depending on the country.
- *
- * @module
  */
 
 import { readObjectPrefix } from "./json_prefix.ts";

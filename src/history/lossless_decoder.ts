@@ -10,8 +10,6 @@
  * console.assert(decoder.decode(new Uint8Array([0x61, 0xc3]), { stream: true }) === "a");
  * console.assert(decoder.decode(new Uint8Array([0xa9, 0xff])) === "é\udcff");
  * ```
- *
- * @module
  */
 
 /** A streaming decoder for one text. */

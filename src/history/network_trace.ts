@@ -17,8 +17,10 @@ export const FLIGHT_FATES = [
   "underway",
 ] as const;
 
-/** `cut`: blocked by a partition. `overflowed`: the receiver's buffer was full. `unheard`: the
- * receiver crashed before reading it. `underway`: the run ended before it arrived. */
+/**
+ * `cut`: blocked by a partition. `overflowed`: the receiver's buffer was full. `unheard`: the
+ * receiver crashed before reading it. `underway`: the run ended before it arrived.
+ */
 export type FlightFate = (typeof FLIGHT_FATES)[number];
 
 /**

@@ -13,8 +13,6 @@
  * {"event":"start","run":"6f1c","order":"lamport","process":0,"peers":3,"name":"a"}
  * {"event":"end","run":"6f1c","process":0,"complete":true}
  * ```
- *
- * @module
  */
 
 import { MAX_LOGGED_PROCESSES, type Millis, type ProcessId } from "../base/process.ts";

@@ -5,8 +5,6 @@
  * ```json
  * {"processes":3,"incomplete":[2],"latencyOf":"last-delivery","seed":7}
  * ```
- *
- * @module
  */
 
 import type { ProcessId } from "../base/process.ts";

@@ -7,8 +7,6 @@
  * ```
  *
  * `left`, `restored`, `since` and `at` are omitted if they are unknown, empty or 0.
- *
- * @module
  */
 
 import type { ProcessId } from "../base/process.ts";

@@ -4,8 +4,8 @@
  * user once per host.
  */
 
-import type { Refusal, Refusals } from "../codec/refusals.ts";
 import type { DatagramSeal } from "../codec/encryption/datagram_seal.ts";
+import type { Refusal, Refusals } from "../codec/refusals.ts";
 
 export type { Refusal, Refusals };
 

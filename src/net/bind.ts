@@ -1,8 +1,4 @@
-/**
- * Binds a socket to an address whose host may be a name.
- *
- * @module
- */
+/** Binds a socket to an address whose host may be a name. */
 
 import type { Address } from "../base/address.ts";
 import { resolveAll } from "./resolve.ts";

@@ -7,13 +7,13 @@ import { setImmediate } from "node:timers";
 import { type Address, unmapHost } from "../base/address.ts";
 import type { DatagramSeal } from "../codec/encryption/datagram_seal.ts";
 import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../codec/encryption/envelope.ts";
-import { bind } from "./bind.ts";
 import {
   Authenticator,
   decodeRefusalNotice,
   encodeRefusalNotice,
   type Refusal,
 } from "./authenticator.ts";
+import { bind } from "./bind.ts";
 
 /**
  * Datagrams are received back to back into blocks of this size, and payloads are views of them.
@@ -24,8 +24,10 @@ const BLOCK_BYTES = 1024 * 1024;
 /** The largest UDP payload, and so the minimum free space in a block. */
 const MAX_RECEIVED_BYTES = 65_536;
 
-/** A turn ends after this many datagrams even if more are waiting, so that timers and
- * acknowledgements aren't starved. */
+/**
+ * A turn ends after this many datagrams even if more are waiting, so that timers and
+ * acknowledgements aren't starved.
+ */
 const MAX_DATAGRAMS_PER_TURN = 128;
 
 /**

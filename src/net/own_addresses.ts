@@ -6,8 +6,6 @@
  *
  * console.assert(isOwnHost("127.0.0.1") && !isOwnHost("192.0.2.1"));
  * ```
- *
- * @module
  */
 
 import { isLoopback } from "../base/address.ts";

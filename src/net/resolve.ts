@@ -1,8 +1,4 @@
-/**
- * Resolves host names to IP literals as the operating system does: `/etc/hosts` first.
- *
- * @module
- */
+/** Resolves host names to IP literals as the operating system does: `/etc/hosts` first. */
 
 export interface ResolveOptions {
   /**

@@ -5,6 +5,7 @@
 
 import { TAG_BYTES } from "../codec/encryption/aead.ts";
 import { DatagramSeal, SESSION_BYTES } from "../codec/encryption/datagram_seal.ts";
+import { SEALED_PROLOGUE } from "../codec/encryption/envelope.ts";
 import {
   type ConnectionKeys,
   HANDSHAKE_BYTES,
@@ -19,7 +20,6 @@ import {
 } from "../codec/encryption/record_seal.ts";
 import { connectionKey } from "../codec/encryption/secret.ts";
 import { FrameReader } from "../codec/framing.ts";
-import { SEALED_PROLOGUE } from "../codec/encryption/envelope.ts";
 import { decodeValue } from "../codec/msgpack.ts";
 import { text } from "../codec/validation.ts";
 import {

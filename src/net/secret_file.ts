@@ -2,8 +2,8 @@
 
 import { fchmodSync, fstatSync } from "node:fs";
 import { formatSecret, parseSecret, stretchPassphrase } from "../codec/encryption/secret.ts";
-import type { Seal } from "./authenticator.ts";
 import { readTextFile } from "../os/files.ts";
+import type { Seal } from "./authenticator.ts";
 import { sealWith } from "./sealed_stream.ts";
 
 const MAX_FILE_BYTES = 4096;

@@ -1,9 +1,9 @@
 /** The client side of framed TCP connections. */
 
 import { type Address, isLoopback, unmapHost } from "../base/address.ts";
+import type { Authenticator } from "./authenticator.ts";
 import { externalHosts, isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-import type { Authenticator } from "./authenticator.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import { connectError } from "./tcp_errors.ts";
 

@@ -14,8 +14,6 @@
  * client.close();
  * await server.close();
  * ```
- *
- * @module
  */
 
 import { type Address, unmapHost } from "../base/address.ts";
@@ -27,8 +25,8 @@ import {
   readFrameLength,
 } from "../codec/framing.ts";
 import { decodeValue } from "../codec/msgpack.ts";
-import type { ByteStream } from "./authenticator.ts";
 import { PacedDeadline } from "../os/pause.ts";
+import type { ByteStream } from "./authenticator.ts";
 import { shortReason } from "./tcp_errors.ts";
 
 export type { ByteStream };

@@ -1,11 +1,7 @@
-/**
- * Human-readable TCP errors.
- *
- * @module
- */
+/** Human-readable TCP errors. */
 
-import { RejectedError } from "./authenticator.ts";
 import { type Address, formatAddress, isLoopback, wildcardHostFor } from "../base/address.ts";
+import { RejectedError } from "./authenticator.ts";
 
 /** Wraps a failure to listen on `address`. The original error is the cause. */
 export function listenError(error: unknown, address: Address): Error {

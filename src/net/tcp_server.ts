@@ -3,9 +3,9 @@
  */
 
 import { type Address, unmapHost } from "../base/address.ts";
-import { bind } from "./bind.ts";
 import { pause } from "../os/pause.ts";
 import { Authenticator, type Refusal, remoteReason, type Seal } from "./authenticator.ts";
+import { bind } from "./bind.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 
 /** Serves one connection, which is closed when the promise settles. */

@@ -1,8 +1,4 @@
-/**
- * Writes that survive a crash or a power failure.
- *
- * @module
- */
+/** Writes that survive a crash or a power failure. */
 
 import { basename, dirname, join } from "node:path";
 

@@ -14,8 +14,6 @@
  *
  * {@linkcode separateEnvironment} moves all of that into memory. The remaining environment is the
  * user's, and child processes inherit it byte for byte.
- *
- * @module
  */
 
 import { decodeStrict, environmentBytes, splitAtNul } from "./process_bytes.ts";

@@ -1,8 +1,4 @@
-/**
- * The few system calls that Deno has no API for, from the C library of Linux or macOS.
- *
- * @module
- */
+/** The few system calls that Deno has no API for, from the C library of Linux or macOS. */
 
 const SYMBOLS = {
   signal: { parameters: ["i32", "usize"], result: "usize" },

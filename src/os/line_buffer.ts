@@ -11,8 +11,6 @@
  * console.assert(new TextDecoder().decode(lines.take()) === "7 é\n");
  * console.assert(lines.isEmpty);
  * ```
- *
- * @module
  */
 
 const CAPACITY_BYTES = 4096;

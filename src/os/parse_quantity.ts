@@ -12,8 +12,6 @@
  * console.assert(formatDuration(0.25) === "250us");
  * console.assert(parsePercentage("1%") === 0.01);
  * ```
- *
- * @module
  */
 
 import type { Millis } from "../base/process.ts";

@@ -32,8 +32,10 @@ export const LIST_PROCESSES =
 /** The most files of /proc to open concurrently. */
 const MAX_CONCURRENT_READS = 32;
 
-/** pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
- * The name may contain spaces, brackets and line breaks. */
+/**
+ * pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
+ * The name may contain spaces, brackets and line breaks.
+ */
 const STAT =
   /^(\d+) \(.{0,64}?\) (\S) (\d+) (\d+) -?\d+ -?\d+ (-?\d+) (?:(?:\S+ ){15}(\d+))?[^\n]*$/gms;
 

@@ -1,8 +1,6 @@
 /**
  * The environment variables that would change how Deno runs mpcomm. They are meant for the user's
  * own programs.
- *
- * @module
  */
 
 /**

@@ -7,8 +7,6 @@
  * console.assert(shellQuote("it's") === `'it'\\''s'`);
  * console.assert(shellQuote("--port=5680") === "--port=5680");
  * ```
- *
- * @module
  */
 
 /** Quotes a word if a shell would otherwise split or interpret it. */

@@ -1,8 +1,4 @@
-/**
- * Where mpcomm keeps its state by default.
- *
- * @module
- */
+/** Where mpcomm keeps its state by default. */
 
 import { join } from "node:path";
 

@@ -1,8 +1,4 @@
-/**
- * One timer for all of a protocol's deadlines.
- *
- * @module
- */
+/** One timer for all of a protocol's deadlines. */
 
 import { setImmediate } from "node:timers";
 import type { Millis } from "../base/process.ts";

@@ -13,8 +13,6 @@
  * console.assert(clock.now() >= sentAt);
  * console.assert(clock.aheadMs === 0, "the machine has slept, or its clock was set");
  * ```
- *
- * @module
  */
 
 import type { Millis } from "../base/process.ts";
@@ -35,8 +33,10 @@ const MACHINE: MachineClocks = {
   exact: () => Number(Temporal.Now.instant().epochNanoseconds) / 1e6,
 };
 
-/** How often to compare the clocks exactly. Where the system slews only one of them (macOS,
- * Windows), they drift apart by less than 0.5 ms in that time. */
+/**
+ * How often to compare the clocks exactly. Where the system slews only one of them (macOS,
+ * Windows), they drift apart by less than 0.5 ms in that time.
+ */
 const COMPARE_MS: Millis = 1000;
 
 /** `millis` may deviate by this much before an exact comparison is triggered. */

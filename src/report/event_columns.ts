@@ -1,14 +1,12 @@
-/**
- * The events of a whole run in a single list, stored as columns.
- *
- * @module
- */
+/** The events of a whole run in a single list, stored as columns. */
 
 export { DELIVER, MULTICAST, RECEIVE } from "../history/journal.ts";
 
-/** The events of all processes in a linear order: each event comes after everything that could
+/**
+ * The events of all processes in a linear order: each event comes after everything that could
  * have caused it, and the events of one process stay in their order. All columns have the same
- * length. */
+ * length.
+ */
 export interface EventColumns {
   readonly kind: Uint8Array;
   readonly process: Uint32Array;

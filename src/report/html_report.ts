@@ -1,8 +1,4 @@
-/**
- * The pages that mpcomm writes and serves: reports, and the live view of an experiment.
- *
- * @module
- */
+/** The pages that mpcomm writes and serves: reports, and the live view of an experiment. */
 
 import { createHash } from "node:crypto";
 import { HTML_PREFIX } from "./html_prefix.ts";

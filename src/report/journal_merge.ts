@@ -1,15 +1,11 @@
-/**
- * Merges the journals of a run into one linear order, which `linear_order.ts` describes.
- *
- * @module
- */
+/** Merges the journals of a run into one linear order, which `linear_order.ts` describes. */
 
+import { DueQueue } from "../base/due_queue.ts";
+import type { ProcessId } from "../base/process.ts";
 import { sumBy } from "../base/sum.ts";
 import type { JournalColumns } from "../history/journal.ts";
 import { MessageNumbers } from "../history/message_numbers.ts";
 import type { Run } from "../history/run.ts";
-import { DueQueue } from "../base/due_queue.ts";
-import type { ProcessId } from "../base/process.ts";
 import { MULTICAST } from "./event_columns.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";
 

@@ -9,8 +9,8 @@
  * cause.
  */
 
-import type { Run } from "../history/run.ts";
 import type { ProcessId } from "../base/process.ts";
+import type { Run } from "../history/run.ts";
 import type { EventColumns } from "./event_columns.ts";
 import { JournalMerge } from "./journal_merge.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";

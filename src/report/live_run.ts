@@ -15,8 +15,10 @@ import type { OrderReport, ReportedProcess, ReportedView } from "./report_data.t
 import { reportedViews } from "./reported_views.ts";
 import { REPORTED_PROPERTIES, type ReportedProperty } from "./run_event.ts";
 
-/** Processes report their events with a delay of up to this many milliseconds. Newer events are
- * held back, so that events on the screen don't move when the reports of other processes arrive. */
+/**
+ * Processes report their events with a delay of up to this many milliseconds. Newer events are
+ * held back, so that events on the screen don't move when the reports of other processes arrive.
+ */
 const SETTLED_MS = 250;
 
 /** The known event counts of one process. */

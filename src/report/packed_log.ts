@@ -18,8 +18,10 @@ const CODES = 2;
 /** A number with a larger delta is written as a float. */
 const DELTA_MAX = 2 ** 50;
 
-/** Packs events; reading them also needs the counts in {@linkcode PackedLog}. Times are rounded to
- * microseconds. */
+/**
+ * Packs events; reading them also needs the counts in {@linkcode PackedLog}. Times are rounded to
+ * microseconds.
+ */
 export async function packEvents(events: EventColumns): Promise<string> {
   const writer = new ByteWriter();
   const { kind, process, sender, seq, time, at } = events;

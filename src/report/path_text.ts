@@ -3,9 +3,9 @@
  * bottleneck.
  */
 
-import { sum } from "../base/sum.ts";
-import { formatInteger } from "../base/plural.ts";
 import { BUSY_RATE, type PathLimit, type RunPath } from "../base/path_state.ts";
+import { formatInteger } from "../base/plural.ts";
+import { sum } from "../base/sum.ts";
 import { formatMillis } from "./model/event_text.ts";
 import { formatPercent } from "./model/formats.ts";
 import { type RunEvent, runTitle } from "./run_event.ts";

@@ -1,8 +1,8 @@
 /** The data of a report. The page reads nothing else. */
 
+import type { ViewRecord } from "../history/journal.ts";
 import type { NetworkTrace } from "../history/network_trace.ts";
 import type { LatencyOf } from "../history/run.ts";
-import type { ViewRecord } from "../history/journal.ts";
 import type { ReportedOutcome, RunEvent } from "./run_event.ts";
 import type { SimulatedRunReport } from "./simulated_run.ts";
 
@@ -18,8 +18,10 @@ export interface ReportData {
   readonly summary: readonly string[];
   /** Runs of ordered multicast, side by side. */
   readonly orders: readonly OrderReport[];
-  /** Simulated runs of the other protocols. Only a protocol's own section knows its additional
-   * fields. */
+  /**
+   * Simulated runs of the other protocols. Only a protocol's own section knows its additional
+   * fields.
+   */
   readonly ring: SimulatedRunReport | null;
   readonly gossip:
     | { readonly epidemic: object | null; readonly swarm: SimulatedRunReport | null }
@@ -79,8 +81,10 @@ export interface ReportedVerdict {
 /** A delivery that violates a property. */
 export interface ReportedSighting {
   readonly process: number;
-  /** The position in the process's delivery log, from 0; -1 if it was never delivered. For `clock`,
-   * the position among all its events. */
+  /**
+   * The position in the process's delivery log, from 0; -1 if it was never delivered. For `clock`,
+   * the position among all its events.
+   */
   readonly position: number;
   /** "0:17" is message 17 of process 0. */
   readonly message: string;
@@ -144,8 +148,10 @@ export interface PackedLog {
   readonly first: number;
   /** The number of packed events. */
   readonly count: number;
-  /** When the run's first event happened, in milliseconds since the epoch; null if unknown. Packed
-   * times are relative to it. */
+  /**
+   * When the run's first event happened, in milliseconds since the epoch; null if unknown. Packed
+   * times are relative to it.
+   */
   readonly startAt: number | null;
   /** How many messages each process had delivered before the first packed event. */
   readonly deliveredBefore: readonly number[];
@@ -165,13 +171,17 @@ export interface PackedMatrix {
 
 export interface LatencyReport {
   readonly of: LatencyOf;
-  /** Percentiles 0 to 100 in milliseconds, from multicast to the last delivery; null if not
-   * measurable. */
+  /**
+   * Percentiles 0 to 100 in milliseconds, from multicast to the last delivery; null if not
+   * measurable.
+   */
   readonly last: readonly number[] | null;
   /** The same for the sender's own delivery. */
   readonly own: readonly number[] | null;
-  /** The number of messages behind `last` (those that all processes delivered) and `own` (those
-   * that their senders delivered). Other messages have no latency. */
+  /**
+   * The number of messages behind `last` (those that all processes delivered) and `own` (those
+   * that their senders delivered). Other messages have no latency.
+   */
   readonly lastCount: number;
   readonly ownCount: number;
   /** Latencies between regions or processes; empty if the clocks differ. */

@@ -1,9 +1,9 @@
 /** Reconstructs the views of a run's group from the journals of its members. */
 
+import type { ProcessId } from "../base/process.ts";
 import { DELIVER, type Departure, type Journal, type ViewRecord } from "../history/journal.ts";
 import type { Run } from "../history/run.ts";
 import { measureViewWaits } from "../history/view_waits.ts";
-import type { ProcessId } from "../base/process.ts";
 import type { LinearOrder } from "./linear_order.ts";
 import type { ReportedView, ViewStart } from "./report_data.ts";
 

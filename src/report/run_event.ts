@@ -1,12 +1,8 @@
-/**
- * The JSON object with which `compare` and `lab` report a run. Scripts rely on it.
- *
- * @module
- */
+/** The JSON object with which `compare` and `lab` report a run. Scripts rely on it. */
 
+import type { RunPath } from "../base/path_state.ts";
 import type { LatencyOf } from "../history/run.ts";
 import type { ViewChanges } from "../history/view_changes.ts";
-import type { RunPath } from "../base/path_state.ts";
 
 /** The properties in every report, in this order. */
 export const REPORTED_PROPERTIES = [
@@ -83,9 +79,11 @@ export interface RunEvent {
   /** Null if nothing was delivered or timed, or if no logs were kept. */
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly max: number } | null;
   readonly latencyOf: LatencyOf;
-  /** The number of messages behind `latencyMs`; only present if some messages have no latency,
+  /**
+   * The number of messages behind `latencyMs`; only present if some messages have no latency,
    * because they weren't delivered everywhere (or by their senders, if that is what `latencyOf`
-   * says). */
+   * says).
+   */
   readonly latencyMessages?: number;
   /**
    * The largest jump of a machine's clock during the run, because it was set or the machine slept.

@@ -1,10 +1,7 @@
-/**
- * A table that compares runs, with a column for each order.
- *
- * @module
- */
+/** A table that compares runs, with a column for each order. */
 
 import { formatInteger } from "../base/plural.ts";
+import { formatTable } from "../base/table.ts";
 import { describeBottleneck, PATH_COLUMNS, pathCells } from "./path_text.ts";
 import {
   mayBePending,
@@ -15,7 +12,6 @@ import {
   type RunEvent,
   runTitle,
 } from "./run_event.ts";
-import { formatTable } from "../base/table.ts";
 import { describeViews } from "./view_text.ts";
 
 /** How to highlight text without changing its width. */

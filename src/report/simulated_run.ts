@@ -1,12 +1,8 @@
-/**
- * The part of a report that all simulated runs share, except those of ordered multicast.
- *
- * @module
- */
+/** The part of a report that all simulated runs share, except those of ordered multicast. */
 
-import type { ViolationLocation } from "../history/violation_location.ts";
-import type { FaultSpan } from "../history/network_trace.ts";
 import type { Millis } from "../base/process.ts";
+import type { FaultSpan } from "../history/network_trace.ts";
+import type { ViolationLocation } from "../history/violation_location.ts";
 
 /** The verdict on one property. */
 export interface PropertyVerdict {

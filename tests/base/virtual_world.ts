@@ -1,8 +1,6 @@
 /**
  * A world in virtual time for tests of protocols. Its processes call the protocol as a real host would, and
  * assert what a host relies on: sensible deadlines, and an outbox that never calls back.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -28,9 +26,11 @@ export class VirtualWorld {
     this.now = end;
   }
 
-  /** Lets time pass until a condition holds. Returns how long that took.
+  /**
+   * Lets time pass until a condition holds. Returns how long that took.
    *
-   * @throws {assert.AssertionError} If it doesn't hold within `boundMs`. */
+   * @throws {assert.AssertionError} If it doesn't hold within `boundMs`.
+   */
   runUntil(isSo: () => boolean, boundMs: Millis = 10_000): Millis {
     const start = this.now;
     while (!isSo()) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadMembers, MEMBERS_MAX, parseMembers } from "../../src/cli/members_file.ts";
-import { inFolder } from "./reports.ts";
 import { ioTest } from "../permissions.ts";
+import { inFolder } from "./reports.ts";
 
 const ALICE = { name: "alice", address: { host: "127.0.0.1", port: 7001 } };
 const BOB = { name: "bob", address: { host: "::1", port: 7002 } };

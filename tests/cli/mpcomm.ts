@@ -1,8 +1,6 @@
 /**
  * How tests start the real program: `dist/mpcomm`, which is built if it is missing or out of date.
  * The variable MPCOMM names another executable, and `MPCOMM=source` runs the sources.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

@@ -1,7 +1,5 @@
 /**
  * Emulated machines that know each other by host names, from a private hosts file that a test changes.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

@@ -14,8 +14,6 @@
  *   return (await manager.end()).code === 143;
  * }
  * ```
- *
- * @module
  */
 
 import assert from "node:assert/strict";

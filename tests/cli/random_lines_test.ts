@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { ChatGenerator } from "../../src/cli/random_lines.ts";
 import { Random } from "../../src/base/random.ts";
+import { ChatGenerator } from "../../src/cli/random_lines.ts";
 import { VirtualClock } from "../os/virtual_clock.ts";
 
 /** Returns a generator's lines and their times, over a span of virtual time. */

@@ -1,8 +1,4 @@
-/**
- * Reports that mpcomm wrote, read back.
- *
- * @module
- */
+/** Reports that mpcomm wrote, read back. */
 
 import type { ReportData } from "../../src/report/report_data.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";

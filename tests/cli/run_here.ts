@@ -18,8 +18,6 @@
  *
  * The sources run up to the end of `runProgram`, each program with its own streams, signals and
  * environment. To test the exit of a real process, use `processes.ts`.
- *
- * @module
  */
 
 import { AsyncLocalStorage } from "node:async_hooks";

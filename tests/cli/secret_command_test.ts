@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readHiddenLine } from "../../src/cli/terminal/hidden_line.ts";
 import { parseSecret } from "../../src/codec/encryption/secret.ts";
+import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { mpcommWords } from "./mpcomm.ts";
 import { refuses, runHere } from "./run_here.ts";
-import { ioTest } from "../permissions.ts";
 
 /** A command that needs no running group. */
 const LIST = ["manager", "list", "--manager", "127.0.0.1:1"];

@@ -3,9 +3,9 @@
  * and stops, `stubborn` ignores the first signal, and `flood` writes until its reader is gone.
  */
 
+import { startUp } from "../../src/app/cli/start_up.ts";
 import { catchSignals } from "../../src/cli/signals.ts";
 import { Terminal } from "../../src/cli/terminal/terminal.ts";
-import { startUp } from "../../src/app/cli/start_up.ts";
 
 await startUp();
 const [mode] = Deno.args;

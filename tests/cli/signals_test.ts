@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { catchSignals } from "../../src/cli/signals.ts";
 import { Terminal } from "../../src/cli/terminal/terminal.ts";
+import { ioTest } from "../permissions.ts";
 import { FakeStreams } from "./fake_streams.ts";
 import { Program } from "./processes.ts";
-import { ioTest } from "../permissions.ts";
 
 const WAITER = fileURLToPath(new URL("./signals_fixture.ts", import.meta.url));
 

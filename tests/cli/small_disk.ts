@@ -1,13 +1,11 @@
-/**
- * Gives a process a small file system of its own, in a mount namespace.
- *
- * @module
- */
+/** Gives a process a small file system of its own, in a mount namespace. */
 
 import { HAS_PERMISSIONS } from "../permissions.ts";
 
-/** A prefix for a command that mounts a tmpfs at `dir`, and then runs the shell command `prepare`
- * with `dir` as `$0`. */
+/**
+ * A prefix for a command that mounts a tmpfs at `dir`, and then runs the shell command `prepare`
+ * with `dir` as `$0`.
+ */
 export function onTmpfs(dir: string, options: string, prepare = "true"): string[] {
   const script = `mount -t tmpfs -o ${options} tmpfs "$0" && ${prepare} && exec "$@"`;
   return ["unshare", "--map-root-user", "--mount", "sh", "-c", script, dir];

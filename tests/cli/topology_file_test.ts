@@ -4,8 +4,8 @@ import { parseRegion } from "../../src/cli/values/topology.ts";
 import { PERFECT_LINK } from "../../src/net/emulation/link_spec.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../src/net/emulation/topologies.ts";
 import { createTopology } from "../../src/net/emulation/topology.ts";
-import { inFolder } from "./reports.ts";
 import { ioTest } from "../permissions.ts";
+import { inFolder } from "./reports.ts";
 
 async function refuses(text: string, message: string): Promise<void> {
   await assert.rejects(parseTopology(text, "topology.txt"), { name: "SyntaxError", message });

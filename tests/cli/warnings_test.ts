@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { GroupMember } from "../../src/cli/members_file.ts";
 import { Terminal } from "../../src/cli/terminal/terminal.ts";
-import { FakeStreams } from "./fake_streams.ts";
 import {
   hintIfAlone,
   printReachability,
@@ -11,6 +10,7 @@ import {
   warnIfUnreachable,
 } from "../../src/cli/warnings.ts";
 import { ioTest } from "../permissions.ts";
+import { FakeStreams } from "./fake_streams.ts";
 
 /** Returns the warnings for member a, whose socket is at `host`, given the members' hosts. */
 function warning(host: string, ...hosts: string[]): string {

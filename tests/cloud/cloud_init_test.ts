@@ -1,15 +1,13 @@
 /**
  * The cloud-config: what cloud-init says of it, whether its units are those of `systemd/`, and what it
  * makes of a machine.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
-import { readUnit, withUnits } from "../../scripts/cloud_init.ts";
-import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
-import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
 import CONFIG from "../../examples/cloud/cloud-init.yaml" with { type: "text" };
+import { readUnit, withUnits } from "../../scripts/cloud_init.ts";
+import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
+import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 
 const SETUP = "/usr/local/sbin/mpcomm-setup";
 const EXECUTABLE = "/usr/local/bin/mpcomm";
@@ -121,8 +119,10 @@ async function serves(machine: SystemdMachine, unit: string, words: string): Pro
   assert.ok(running.replaceAll("\0", " ").includes(` ${words} `), running);
 }
 
-/** In the place of the executable, which would take long to fetch and to start. It never says that it is
- * ready. */
+/**
+ * In the place of the executable, which would take long to fetch and to start. It never says that it is
+ * ready.
+ */
 const PROGRAM = "#!/bin/sh\nsleep infinity\nexit 1\n";
 
 const KEY = "/etc/mpcomm/group.key";

@@ -1,15 +1,13 @@
 /**
  * What `deploy.sh` makes of its words: `mpcomm deploy` of a release, which only prints here what it is told.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
-import { writeExecutable } from "../executable_file.ts";
 import { runToEnd } from "../cli/processes.ts";
+import { writeExecutable } from "../executable_file.ts";
 import { FakeHosts } from "../lab/cli/fake_hosts.ts";
-import { DEPLOY } from "./laptop.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
+import { DEPLOY } from "./laptop.ts";
 
 const ignore = Deno.build.os === "windows";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DeployedHosts } from "../lab/cli/deploy/deployed_hosts.ts";
-import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 import { ioTest } from "../permissions.ts";
+import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 
 const reason = await whyNoSystemd();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;

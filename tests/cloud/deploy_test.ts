@@ -1,18 +1,16 @@
 /**
  * `deploy.sh` with the real program, on hosts that have a real sshd. What `mpcomm deploy` does besides is
  * tried with pretended ones, in `tests/lab/cli/deploy/deploy_test.ts`.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { assertRefused, runToEnd } from "../cli/processes.ts";
 import { runHere } from "../cli/run_here.ts";
+import { ioTest } from "../permissions.ts";
 import { Laptop } from "./laptop.ts";
 import { output } from "./ssh_host.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
-import { ioTest } from "../permissions.ts";
 
 const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;

@@ -1,8 +1,4 @@
-/**
- * Firewalls of test machines. Debian's package: nftables.
- *
- * @module
- */
+/** Firewalls of test machines. Debian's package: nftables. */
 
 import type { Machine } from "../cli/network_namespaces.ts";
 import { output } from "./ssh_host.ts";
@@ -10,8 +6,10 @@ import { output } from "./ssh_host.ts";
 /** The command that sets them. */
 export const NFT = "/usr/sbin/nft";
 
-/** Gives a machine's firewall other rules for packets that come `in` or go `out`, such as
- * `in tcp dport 5678 drop`. What it sends to itself always passes. */
+/**
+ * Gives a machine's firewall other rules for packets that come `in` or go `out`, such as
+ * `in tcp dport 5678 drop`. What it sends to itself always passes.
+ */
 export async function setFirewall({ prefix }: Machine, ...rules: readonly string[]): Promise<void> {
   const chains = ([["in", "iif"], ["out", "oif"]] as const).map(([name, interfaceOf]) => {
     const own = rules.filter((rule) => rule.startsWith(`${name} `));

@@ -1,8 +1,4 @@
-/**
- * A lab on other machines, from a laptop that loses its network, sleeps, or doesn't come back.
- *
- * @module
- */
+/** A lab on other machines, from a laptop that loses its network, sleeps, or doesn't come back. */
 
 import assert from "node:assert/strict";
 import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
@@ -10,9 +6,9 @@ import { assertClean, runsOf } from "../cli/processes.ts";
 import { readReport } from "../cli/reports.ts";
 import { runHere } from "../cli/run_here.ts";
 import { inTime } from "../news.ts";
+import { ioTest } from "../permissions.ts";
 import { assertClear, getShared, Laptop } from "./laptop.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
-import { ioTest } from "../permissions.ts";
 
 const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
@@ -69,8 +65,10 @@ ioTest(`a run on hosts goes on without the laptop${skipped}`, {
   });
 });
 
-/** Resolves when a pipe ends that a lab has made on a host: "6.run" with the comparison server, the
- * third process of the first host, and "over" with everything there. */
+/**
+ * Resolves when a pipe ends that a lab has made on a host: "6.run" with the comparison server, the
+ * third process of the first host, and "over" with everything there.
+ */
 async function untilEnd(host: SshHost, pipe: string): Promise<void> {
   await inTime(host.run("sh", "-c", `cat /tmp/mpcomm-*/${pipe} || :`), () => `end of ${pipe}`);
 }

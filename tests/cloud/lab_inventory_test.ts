@@ -3,9 +3,9 @@ import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { assertClean, runsOf } from "../cli/processes.ts";
 import { readReport } from "../cli/reports.ts";
 import { runHere } from "../cli/run_here.ts";
+import { ioTest } from "../permissions.ts";
 import { assertClear, getShared, Laptop, REGIONS } from "./laptop.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
-import { ioTest } from "../permissions.ts";
 
 const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;

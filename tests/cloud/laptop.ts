@@ -1,8 +1,4 @@
-/**
- * The laptop of somebody who has hosts to log in to: files, and what is started there.
- *
- * @module
- */
+/** The laptop of somebody who has hosts to log in to: files, and what is started there. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
@@ -139,10 +135,12 @@ const OTHER = Deno.build.arch === "aarch64"
 /** What stays on a host: mpcomm for the next time, and what it unpacks. */
 const KEPT = /\/\.cache\/(mpcomm\/.*)?$/;
 
-/** Asserts that hosts become clear: no process and no file is there but what is kept. They are looked
+/**
+ * Asserts that hosts become clear: no process and no file is there but what is kept. They are looked
  * at again as soon as they have been looked at, since nobody tells of their end.
  *
- * @param rest A command that may remain. */
+ * @param rest A command that may remain.
+ */
 export async function assertClear(hosts: readonly SshHost[], rest = ""): Promise<void> {
   const end = performance.now() + BOUND_MS;
   for (const host of hosts) {

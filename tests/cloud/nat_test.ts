@@ -1,16 +1,14 @@
 /**
  * Nodes of a ring and of a gossip network on machines that don't have their own public addresses, as
  * most clouds give them: a name stands for the public address everywhere but at home.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Machine, Machines, whyNoNamespaces } from "../cli/network_namespaces.ts";
 import { RunningProcess } from "../cli/processes.ts";
-import { NFT, whyNoFirewall } from "./firewall.ts";
 import { ioTest } from "../permissions.ts";
+import { NFT, whyNoFirewall } from "./firewall.ts";
 
 const NAMES = ["a", "b", "c"];
 
@@ -54,8 +52,10 @@ ioTest(`behind NAT, names make a ring and a gossip network possible${skipped}`, 
   await Promise.all(gossip.map((node) => node.event("rumor", ({ from }) => from === "b")));
 });
 
-/** Gives a machine's address away to a translation, as a cloud's gateway does it. Returns words that
- * run a command there, with the names of all. */
+/**
+ * Gives a machine's address away to a translation, as a cloud's gateway does it. Returns words that
+ * run a command there, with the names of all.
+ */
 async function translate(
   all: readonly Machine[],
   self: number,

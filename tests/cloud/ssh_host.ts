@@ -1,19 +1,17 @@
-/**
- * A host with an sshd, and a command run to its end. See `ssh_hosts.ts`.
- *
- * @module
- */
+/** A host with an sshd, and a command run to its end. See `ssh_hosts.ts`. */
 
 import { fileURLToPath } from "node:url";
 import type { Machine } from "../cli/network_namespaces.ts";
-import { inTime } from "../news.ts";
 import { writeExecutable } from "../executable_file.ts";
+import { inTime } from "../news.ts";
 
 /** Where a host keeps what belongs to the test and not to its user. */
 const OWN = "/run/ssh-host";
 
-/** An executable for hosts: the mpcomm that this machine has unpacked already. A host that gets the real
- * one unpacks 100 MB. */
+/**
+ * An executable for hosts: the mpcomm that this machine has unpacked already. A host that gets the real
+ * one unpacks 100 MB.
+ */
 export const SHARED_EXECUTABLE = `#!/bin/sh
 XDG_CACHE_HOME=${OWN}/cache exec ${OWN}/mpcomm "$@"
 `;
@@ -109,8 +107,10 @@ export class SshHost implements AsyncDisposable {
     return this.#log;
   }
 
-  /** Runs a command there, not through ssh, and returns what it printed to stdout. Throws an `Error`
-   * if it fails. */
+  /**
+   * Runs a command there, not through ssh, and returns what it printed to stdout. Throws an `Error`
+   * if it fails.
+   */
   async run(...words: readonly string[]): Promise<string> {
     const pid = String(await this.#firstProcess());
     const spaces = ["--mount", "--uts", "--ipc", "--net", "--pid"];
@@ -130,8 +130,10 @@ export class SshHost implements AsyncDisposable {
     return found.toSorted((a, b) => a.pid - b.pid);
   }
 
-  /** The paths of all that is in its home and in `/tmp`, `/var/tmp`, `/dev/shm` and `/run`, sorted;
-   * folders end in a slash. */
+  /**
+   * The paths of all that is in its home and in `/tmp`, `/var/tmp`, `/dev/shm` and `/run`, sorted;
+   * folders end in a slash.
+   */
   async files(): Promise<string[]> {
     const root = `/proc/${await this.#firstProcess()}/root`;
     const found: string[] = [];

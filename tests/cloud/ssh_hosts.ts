@@ -18,13 +18,11 @@
  * ```
  *
  * Debian's packages: openssh-server, openssh-client, iproute2, util-linux.
- *
- * @module
  */
 
 import { type Machine, Machines, whyNoNamespaces } from "../cli/network_namespaces.ts";
-import { output, SHARED_EXECUTABLE, SSHD_CONFIG, SshHost } from "./ssh_host.ts";
 import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../permissions.ts";
+import { output, SHARED_EXECUTABLE, SSHD_CONFIG, SshHost } from "./ssh_host.ts";
 
 export { SHARED_EXECUTABLE, SshHost };
 export type { HostProcess } from "./ssh_host.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
 import { ioTest } from "../permissions.ts";
+import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
 
 const reason = await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;

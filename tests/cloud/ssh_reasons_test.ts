@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
+import { ioTest } from "../permissions.ts";
 import { Laptop } from "./laptop.ts";
 import { output } from "./ssh_host.ts";
 import { SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
-import { ioTest } from "../permissions.ts";
 
 const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;

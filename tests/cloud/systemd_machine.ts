@@ -1,8 +1,6 @@
 /**
  * A small machine with a real systemd, as a root in namespaces of its own: what it starts, restarts and
  * locks in is what a VM would. Its network is a loopback of its own.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";

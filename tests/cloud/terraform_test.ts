@@ -1,8 +1,6 @@
 /**
  * The Terraform example: its form, and what its logic comes to, applied with a host that is none. The
  * arguments of the cloud's own resources are looked at by nobody here.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -22,8 +20,10 @@ const TOOLS = ["terraform", "tofu"];
 const tool = await findTool();
 const skipped = tool === null ? ` (skipped: there is no ${TOOLS.join(" and no ")})` : "";
 
-/** In the place of `host/main.tf`: what it is told is kept, and its address isn't known before it is
- * there, just as with a cloud's. */
+/**
+ * In the place of `host/main.tf`: what it is told is kept, and its address isn't known before it is
+ * there, just as with a cloud's.
+ */
 const NO_HOST = `
 variable "common" {
   type = object({ architecture = string, public_key = string, ssh_from = list(string) })

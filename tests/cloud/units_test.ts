@@ -1,7 +1,5 @@
 /**
  * The systemd units: what systemd's own tools say of them, and what becomes of them on a machine.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -10,8 +8,8 @@ import { fileURLToPath } from "node:url";
 import { newSecret } from "../../src/net/secret_file.ts";
 import { IS_FROM_SOURCE, mpcommWords } from "../cli/mpcomm.ts";
 import { RunningProcess, runToEnd } from "../cli/processes.ts";
-import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
+import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
 
 const FOLDER = fileURLToPath(new URL("../../examples/cloud/systemd/", import.meta.url));
 const EXECUTABLE = "/usr/local/bin/mpcomm";

@@ -1,8 +1,6 @@
 /**
  * msgpack as any program may write it: every value in any of the widths that hold it, and, where a
  * test wants so, values of the wrong type.
- *
- * @module
  */
 
 /** A number that is written as a float 64. */
@@ -18,8 +16,10 @@ export class Raw {
 /** What a datagram is made of. A bare number is an unsigned integer, a Uint8Array a binary. */
 export type Value = number | bigint | Float | Raw | Uint8Array | readonly Value[];
 
-/** Chooses one of the widths in bytes that hold a number or a length, the narrowest first; 0 stands
- * for a number inside the type byte. */
+/**
+ * Chooses one of the widths in bytes that hold a number or a length, the narrowest first; 0 stands
+ * for a number inside the type byte.
+ */
 export type ChooseWidth = (widths: readonly number[]) => number;
 
 /** What most libraries write. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
-import { unhex } from "./hex.ts";
 import { effort } from "../effort.ts";
+import { unhex } from "./hex.ts";
 
 function decode(digits: string): unknown {
   return decodeValue(unhex(digits));

@@ -1,8 +1,4 @@
-/**
- * What the examples of a chat in docs/PROTOCOL.md say they are.
- *
- * @module
- */
+/** What the examples of a chat in docs/PROTOCOL.md say they are. */
 
 import type { ChatLine, ChatState } from "../../src/chat/protocol/chat_messages.ts";
 

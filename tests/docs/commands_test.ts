@@ -1,16 +1,12 @@
-/**
- * What the pages name is there: commands, options, and what they link to.
- *
- * @module
- */
+/** What the pages name is there: commands, options, and what they link to. */
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../main.ts";
 import { commandHelp } from "../../src/app/cli/command_help.ts";
+import { ioTest } from "../permissions.ts";
 import { type Exception, ILLUSTRATIONS, NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { commandLines } from "./page.ts";
 import { isTyped, readPages, SHARES } from "./typed_pages.ts";
-import { ioTest } from "../permissions.ts";
 
 const LAYOUT = { width: 80, colors: false };
 const ROOT = new URL("../../", import.meta.url);

@@ -1,12 +1,10 @@
 /**
  * Where somebody sits who reads a page: a folder that is empty at first, a machine that nobody else
  * uses, and `mpcomm` on the PATH.
- *
- * @module
  */
 
-import { Machines } from "../cli/network_namespaces.ts";
 import { ProgramFolder } from "../app/cli/program_folder.ts";
+import { Machines } from "../cli/network_namespaces.ts";
 import type { Place } from "./session.ts";
 
 /** Makes such a place, which goes away with `owned`. */

@@ -1,8 +1,4 @@
-/**
- * What the pages say and no test types, each with the reason.
- *
- * @module
- */
+/** What the pages say and no test types, each with the reason. */
 
 /** What isn't done as a page says. Each line or block has one reason. */
 export interface Exception {

@@ -1,21 +1,17 @@
-/**
- * Facts that pages repeat are those of the program.
- *
- * @module
- */
+/** Facts that pages repeat are those of the program. */
 
 import assert from "node:assert/strict";
-import { promised } from "../../src/multicast/checkers/check_run.ts";
-import { CHAT_COMMANDS } from "../../src/chat/cli/chat_input.ts";
-import { blocks } from "../../src/app/cli/topics/order.ts";
-import { parseTopology } from "../../src/cli/topology_file.ts";
-import type { Topology } from "../../src/net/emulation/topology.ts";
-import { ORDERS } from "../../src/base/process.ts";
 import { PLATFORMS } from "../../scripts/release/platforms.ts";
-import { readPage } from "./page.ts";
-import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
+import { blocks } from "../../src/app/cli/topics/order.ts";
+import { ORDERS } from "../../src/base/process.ts";
+import { CHAT_COMMANDS } from "../../src/chat/cli/chat_input.ts";
+import { parseTopology } from "../../src/cli/topology_file.ts";
+import { promised } from "../../src/multicast/checkers/check_run.ts";
 import { latencyFloor } from "../../src/multicast/report/latency_report.ts";
+import { AWS_2020 } from "../../src/net/emulation/topologies.ts";
+import type { Topology } from "../../src/net/emulation/topology.ts";
 import { ioTest } from "../permissions.ts";
+import { readPage } from "./page.ts";
 
 async function textOf(path: string): Promise<string> {
   return await Deno.readTextFile(new URL(`../../${path}`, import.meta.url));

@@ -1,8 +1,4 @@
-/**
- * Every row of the table in docs/failures.md has a test.
- *
- * @module
- */
+/** Every row of the table in docs/failures.md has a test. */
 
 import assert from "node:assert/strict";
 import { ioTest } from "../permissions.ts";

@@ -1,8 +1,4 @@
-/**
- * What the examples of gossip in docs/PROTOCOL.md say they are.
- *
- * @module
- */
+/** What the examples of gossip in docs/PROTOCOL.md say they are. */
 
 import type { GossipMessage, MemberRecord } from "../../src/gossip/protocol/messages.ts";
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import page from "../../docs/gossip.md" with { type: "text" };
 import { GOSSIP_COMMANDS } from "../../src/gossip/cli/gossip_session.ts";
 import { summarize } from "../../src/gossip/cli/gossip_summary.ts";
 import {
@@ -11,7 +12,6 @@ import { DEFAULT_MEMBERSHIP } from "../../src/gossip/protocol/gossip_options.ts"
 import { RumorTracker } from "../../src/gossip/protocol/receipts.ts";
 import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
-import page from "../../docs/gossip.md" with { type: "text" };
 
 /** What stands first in the rows of a section's tables. */
 function rowsOf(section: string): string[] {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import page from "../../docs/PROTOCOL.md" with { type: "text" };
 import { MAX_UDP_BYTES } from "../../src/gossip/host/gossip_transport.ts";
 import { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../../src/gossip/protocol/messages.ts";
 import {
@@ -11,7 +12,6 @@ import {
 } from "../../src/gossip/wire/gossip_messages.ts";
 import { GOSSIP_MESSAGES } from "./gossip_examples.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
-import page from "../../docs/PROTOCOL.md" with { type: "text" };
 
 for (const [name, message] of Object.entries(GOSSIP_MESSAGES)) {
   Deno.test(`docs/PROTOCOL.md: the message "${name}" is what mpcomm writes and reads`, () => {

@@ -4,8 +4,6 @@
  *
  * It is as simple as the page allows. It keeps everything, repeats everything that somebody lacks
  * every 50 ms, asks for no gap, and looks through all it knows for each delivery.
- *
- * @module
  */
 
 import { decodeValue } from "../../src/codec/msgpack.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { checkRun, promised } from "../../src/multicast/checkers/check_run.ts";
 import type { Millis, ProcessId } from "../../src/base/process.ts";
 import { Random } from "../../src/base/random.ts";
+import { checkRun, promised } from "../../src/multicast/checkers/check_run.ts";
 import { faulty, runOf, VirtualGroup } from "../multicast/protocol/virtual_group.ts";
 import { NaiveClient, type NaiveClientOptions } from "./naive_client.ts";
 

@@ -3,8 +3,6 @@
  *
  * It is as simple as the page allows. It keeps nothing for an address that hasn't answered yet, since
  * its user repeats whatever is missing, and it remembers every number.
- *
- * @module
  */
 
 import { Buffer } from "node:buffer";

@@ -1,12 +1,10 @@
 /**
  * A machine that has nothing but what every Linux has, and somebody at it who has downloaded two
  * files of a release.
- *
- * @module
  */
 
-import { Machines } from "../cli/network_namespaces.ts";
 import { mpcommWords } from "../cli/mpcomm.ts";
+import { Machines } from "../cli/network_namespaces.ts";
 import { makeFolder } from "./desk.ts";
 import type { Place } from "./session.ts";
 
@@ -15,8 +13,10 @@ export const NEWCOMERS_SECTIONS: readonly string[] = ["Install", "First steps"];
 
 const HOME = "newcomer";
 
-/** Goes into a folder as if it were all there is: the machine's programs are there to be run, and
- * neither homes nor settings nor anybody's files. What it mounts is gone when the program ends. */
+/**
+ * Goes into a folder as if it were all there is: the machine's programs are there to be run, and
+ * neither homes nor settings nor anybody's files. What it mounts is gone when the program ends.
+ */
 const ENTER = `
 set -e
 root=$1
@@ -30,8 +30,10 @@ mount -t tmpfs none "$root/usr/local"
 exec chroot "$root" "$@"
 `;
 
-/** Makes such a machine, which goes away with `owned`, where the files of a release are: the
- * executable under test, by the name that `page` calls it, and the checksums of all. */
+/**
+ * Makes such a machine, which goes away with `owned`, where the files of a release are: the
+ * executable under test, by the name that `page` calls it, and the checksums of all.
+ */
 export async function makeNewcomersMachine(
   owned: AsyncDisposableStack,
   page: string,

@@ -1,17 +1,13 @@
-/**
- * The way of somebody who has the README, two downloaded files, and nothing else.
- *
- * @module
- */
+/** The way of somebody who has the README, two downloaded files, and nothing else. */
 
 import assert from "node:assert/strict";
+import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { whyNoNamespaces } from "../cli/network_namespaces.ts";
+import { ioTest } from "../permissions.ts";
 import { NOT_RUN } from "./exceptions.ts";
 import { makeNewcomersMachine, NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { readPage } from "./page.ts";
 import { Reader } from "./reader.ts";
-import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
-import { ioTest } from "../permissions.ts";
 
 const README = new URL("../../README.md", import.meta.url);
 

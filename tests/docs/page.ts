@@ -12,8 +12,6 @@
  * - A block of Python below such a name is that file, too. Other blocks of other languages are for tests of their own. Every block says what it holds, but for the
  *   bytes below an "<!-- example: NAME -->".
  * - A heading of the second level begins a section. What serves in one is stopped at its end.
- *
- * @module
  */
 
 /** A line that is typed into a program, or a text that it is to print before anything goes on. */

@@ -1,8 +1,4 @@
-/**
- * What the examples of the persistent multicast in docs/PROTOCOL.md say they are.
- *
- * @module
- */
+/** What the examples of the persistent multicast in docs/PROTOCOL.md say they are. */
 
 import type {
   CoordinatorReply,

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import page from "../../docs/persistent.md" with { type: "text" };
 import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
+import { PARTICIPANT_COMMANDS } from "../../src/participant/cli/participant_session.ts";
 import { formatMarkerLine, parseMarkerLine } from "../../src/participant/host/log_markers.ts";
-import { formatMessageLine } from "../participant/host/message_line.ts";
 import { MAX_TEXT_BYTES } from "../../src/persistent/protocol/messages.ts";
 import { OK_TABLE, PARTICIPANT_STATES } from "../../src/persistent/protocol/participant_states.ts";
-import { PARTICIPANT_COMMANDS } from "../../src/participant/cli/participant_session.ts";
-import page from "../../docs/persistent.md" with { type: "text" };
+import { formatMessageLine } from "../participant/host/message_line.ts";
 
 Deno.test("docs/persistent.md: picture and table of the states are those of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/state_diagram.ts";

@@ -1,8 +1,4 @@
-/**
- * What the examples of a group of programs in docs/PROTOCOL.md say they are.
- *
- * @module
- */
+/** What the examples of a group of programs in docs/PROTOCOL.md say they are. */
 
 import { MessageKind, writeMessage } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";

@@ -1,8 +1,4 @@
-/**
- * The programs in docs/programs.md do what it says, as real processes.
- *
- * @module
- */
+/** The programs in docs/programs.md do what it says, as real processes. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";

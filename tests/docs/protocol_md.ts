@@ -1,8 +1,4 @@
-/**
- * What docs/PROTOCOL.md says, for tests: its examples and its limits.
- *
- * @module
- */
+/** What docs/PROTOCOL.md says, for tests: its examples and its limits. */
 
 import assert from "node:assert/strict";
 import page from "../../docs/PROTOCOL.md" with { type: "text" };

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { Payloads } from "../../src/peer/host/payload.ts";
+import { encodeFrame, MAX_FRAME_BYTES } from "../../src/codec/framing.ts";
+import { decodeValue } from "../../src/codec/msgpack.ts";
+import { MAX_DATAGRAM_BYTES } from "../../src/codec/tuples.ts";
+import { MAX_MEMBERS } from "../../src/manager/wire/manager_messages.ts";
 import {
   Frame,
   MAX_FRAGMENTS,
@@ -19,9 +22,13 @@ import {
   MAX_MESSAGES,
   MAX_PAYLOAD_BYTES,
 } from "../../src/multicast/wire/control_messages.ts";
-import { encodeFrame, MAX_FRAME_BYTES } from "../../src/codec/framing.ts";
-import { MAX_MEMBERS } from "../../src/manager/wire/manager_messages.ts";
-import { decodeValue } from "../../src/codec/msgpack.ts";
+import {
+  decodeViewMessage,
+  encodeViewMessage,
+  isViewDatagram,
+  MAX_MEMBER_HOST,
+} from "../../src/multicast/wire/view_messages.ts";
+import { Payloads } from "../../src/peer/host/payload.ts";
 import {
   bestEffortFrame,
   dataFrame,
@@ -35,22 +42,15 @@ import {
   stopPayload,
   text,
 } from "../multicast/wire/datagram_fixture.ts";
+import { ioTest } from "../permissions.ts";
 import { CHAT_EXAMPLES } from "./chat_examples.ts";
 import { GOSSIP_EXAMPLES } from "./gossip_examples.ts";
-import { PROGRAM_EXAMPLES } from "./program_examples.ts";
-import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
 import { PERSISTENT_FRAMES } from "./persistent_examples.ts";
+import { PROGRAM_EXAMPLES } from "./program_examples.ts";
 import { counts, exampleBytes, exampleLine, examples, limit } from "./protocol_md.ts";
 import { RING_EXAMPLES } from "./ring_examples.ts";
-import { MAX_DATAGRAM_BYTES } from "../../src/codec/tuples.ts";
+import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
 import { VIEW_MESSAGES } from "./view_examples.ts";
-import {
-  decodeViewMessage,
-  encodeViewMessage,
-  isViewDatagram,
-  MAX_MEMBER_HOST,
-} from "../../src/multicast/wire/view_messages.ts";
-import { ioTest } from "../permissions.ts";
 
 /** What the examples of datagrams say they are. */
 const DATAGRAMS: Record<string, Frame> = {

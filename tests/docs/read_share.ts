@@ -2,8 +2,6 @@
  * Reads a share of the pages and types what they say: `read_share.ts SHARE PLACE`, with the place as
  * JSON. This process has to be on the reader's machine, and does nothing else. It fails if something
  * isn't as a page says.
- *
- * @module
  */
 
 import project from "../../deno.json" with { type: "json" };
@@ -21,8 +19,10 @@ const PLAIN = /^mpcomm(?: (?:'[^']*'|[\w./:=,%@-]+))+$/;
 /** A task of the project that runs the program. */
 const TASK = /^npx -y deno@[\d.]+ task (\w+)$/;
 
-/** What runs other programs, which get the streams of a real process, and what kills or stops
- * processes. */
+/**
+ * What runs other programs, which get the streams of a real process, and what kills or stops
+ * processes.
+ */
 const NOT_HERE = / lock | --(?:crash|stop) /;
 
 LOCAL_LAUNCHER.spawn = spawnHere;

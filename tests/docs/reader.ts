@@ -1,12 +1,8 @@
-/**
- * Somebody who reads a page and types what it says, in as many terminals as it takes.
- *
- * @module
- */
+/** Somebody who reads a page and types what it says, in as many terminals as it takes. */
 
 import assert from "node:assert/strict";
-import { masked, MEASURED, SPEED } from "../cli/masked_output.ts";
 import { quoteForShell } from "../app/cli/program_folder.ts";
+import { masked, MEASURED, SPEED } from "../cli/masked_output.ts";
 import type { Exception } from "./exceptions.ts";
 import type { CommandLine, Section, Step } from "./page.ts";
 import { type Place, type Session, ShellSession } from "./session.ts";
@@ -175,8 +171,10 @@ export function isSeeded(command: string): boolean {
   return command.startsWith("mpcomm simulate ");
 }
 
-/** Asserts that an output is another one, in which "..." stands for any lines, but for what differs
- * from run to run: nearly nothing where everything is drawn from a seed. */
+/**
+ * Asserts that an output is another one, in which "..." stands for any lines, but for what differs
+ * from run to run: nearly nothing where everything is drawn from a seed.
+ */
 export function assertShape(
   printed: string,
   expected: string,
@@ -207,8 +205,10 @@ export function assertShape(
   }
 }
 
-/** Whether a line is as it should be. What held without a promise, marked by "*", held by luck, and
- * may be violated another time; total order comes about by no luck. */
+/**
+ * Whether a line is as it should be. What held without a promise, marked by "*", held by luck, and
+ * may be violated another time; total order comes about by no luck.
+ */
 function agrees(printed: string, expected: string): boolean {
   if (printed === expected) return true;
   const [is, should] = [printed.split(" "), expected.split(" ")];

@@ -1,20 +1,18 @@
-/**
- * The one who reads the pages notices what isn't as a page says.
- *
- * @module
- */
+/** The one who reads the pages notices what isn't as a page says. */
 
 import assert from "node:assert/strict";
 import { writeExecutable } from "../executable_file.ts";
+import { ioTest } from "../permissions.ts";
 import { makeFolder } from "./desk.ts";
 import { readPage } from "./page.ts";
 import { assertShape, isSeeded, Reader } from "./reader.ts";
-import { ioTest } from "../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 
-/** As much of a program as the reader has to do with: one that serves, one that can't, and one that
- * comes to its end. */
+/**
+ * As much of a program as the reader has to do with: one that serves, one that can't, and one that
+ * comes to its end.
+ */
 const PROGRAM = `#!/bin/sh
 case $* in
   manager) echo ready && exec sleep 600 ;;

@@ -1,12 +1,8 @@
-/**
- * What the examples of the token ring in docs/PROTOCOL.md say they are.
- *
- * @module
- */
+/** What the examples of the token ring in docs/PROTOCOL.md say they are. */
 
+import type { RingMachine } from "../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage, RingView } from "../../src/token_ring/protocol/messages.ts";
 import type { RingReply, RingRequest } from "../../src/token_ring/wire/ring_control_messages.ts";
-import type { RingMachine } from "../../src/token_ring/host/ring_machines.ts";
 
 /** The machines file of the examples. */
 export const RING_MACHINES: readonly RingMachine[] = ["a", "b", "c"].map((name, i) => ({

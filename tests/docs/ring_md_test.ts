@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { GRANTS_PER_EPOCH, MAX_EPOCH, MAX_NODES } from "../../src/token_ring/protocol/messages.ts";
+import page from "../../docs/PROTOCOL.md" with { type: "text" };
 import { encodeFrame } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
+import { identifyRing } from "../../src/token_ring/host/ring_machines.ts";
+import { GRANTS_PER_EPOCH, MAX_EPOCH, MAX_NODES } from "../../src/token_ring/protocol/messages.ts";
 import {
   MAX_WAIT_MS,
   RingDatagramKind,
@@ -15,8 +17,6 @@ import {
   RING_LEASE_MS,
   RING_MACHINES,
 } from "./ring_examples.ts";
-import { identifyRing } from "../../src/token_ring/host/ring_machines.ts";
-import page from "../../docs/PROTOCOL.md" with { type: "text" };
 
 for (const [name, { from, message }] of Object.entries(RING_DATAGRAMS)) {
   Deno.test(`docs/PROTOCOL.md: the datagram "${name}" is what mpcomm writes and reads`, () => {

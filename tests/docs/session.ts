@@ -1,12 +1,8 @@
-/**
- * A command line that runs in a terminal of its own, as far as a pipe is one.
- *
- * @module
- */
+/** A command line that runs in a terminal of its own, as far as a pipe is one. */
 
-import type { Input } from "./page.ts";
-import { Program } from "../cli/processes.ts";
 import { quoteForShell } from "../app/cli/program_folder.ts";
+import { Program } from "../cli/processes.ts";
+import type { Input } from "./page.ts";
 
 /** Where command lines run. */
 export interface Place {
@@ -24,8 +20,10 @@ export interface Place {
 
 /** A command line that runs. What it prints to stderr comes as stdout, too. */
 export class Session extends Program {
-  /** Types lines, each one when the one before was answered by some output, and waits for what it is
-   * to print. */
+  /**
+   * Types lines, each one when the one before was answered by some output, and waits for what it is
+   * to print.
+   */
   async serve(inputs: readonly Input[]): Promise<void> {
     for (const { type, text } of inputs) {
       if (type === "wait") await this.prints((output) => output.includes(text));

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import page from "../../docs/tokenring.md" with { type: "text" };
 import { readRingDiagram, ringDiagram } from "../../scripts/ring_diagram.ts";
 import { EXIT_BUSY, EXIT_LOST, EXIT_TIMEOUT } from "../../src/token_ring/cli/run_tokenring_lock.ts";
 import { TOKENRING_COMMANDS } from "../../src/token_ring/cli/tokenring_session.ts";
 import { RING_STATES } from "../../src/token_ring/cli/tokenring_states.ts";
 import { MAX_RING_NODES } from "../../src/token_ring/host/ring_machines.ts";
-import page from "../../docs/tokenring.md" with { type: "text" };
 
 Deno.test("docs/tokenring.md: the picture of the states is that of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/ring_diagram.ts";

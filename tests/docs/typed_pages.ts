@@ -1,8 +1,6 @@
 /**
  * Types what the pages say, and looks whether it does what they say. Each share of the pages has a
  * test file of its own, so that they are typed beside each other.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -10,12 +8,12 @@ import { fileURLToPath } from "node:url";
 import { whyNoNamespaces } from "../cli/network_namespaces.ts";
 import { hasTerminal } from "../cli/on_terminal.ts";
 import { denoDir } from "../deno_dir.ts";
+import { ioTest } from "../permissions.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { makeDesk } from "./desk.ts";
 import { NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { commandLines, readPage, type Section } from "./page.ts";
-import { ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 

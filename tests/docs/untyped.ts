@@ -1,18 +1,16 @@
 /**
  * What the words of a command line are worth that no test types, because it wants hosts, systemd or a
  * cloud.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { loadInventory, parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
 import { assertCommandLine } from "../app/cli/command_lines.ts";
+import { writeExecutable } from "../executable_file.ts";
 import { makeFolder } from "./desk.ts";
 import { type Exception, NOT_RUN } from "./exceptions.ts";
 import { commandLines, readPage } from "./page.ts";
-import { writeExecutable } from "../executable_file.ts";
 
 const DEPLOY = fileURLToPath(new URL("../../examples/cloud/deploy.sh", import.meta.url));
 const INVENTORY = new URL("../../examples/cloud/inventory.example.txt", import.meta.url);
@@ -21,8 +19,10 @@ const INVENTORY = new URL("../../examples/cloud/inventory.example.txt", import.m
 const PROGRAM = /(?<![^ ])mpcomm (?=[a-z])[^>]*[^ >]/;
 const SCRIPT = /(?<![\w.])(?:\.\.?|examples\/cloud)\/deploy\.sh((?: [^\s&|;`]+)*)/g;
 
-/** Asserts that the program would take what a page says and nobody types; on all of its lines, or on
- * those of `exceptions`. It returns how many these are. */
+/**
+ * Asserts that the program would take what a page says and nobody types; on all of its lines, or on
+ * those of `exceptions`. It returns how many these are.
+ */
 export async function assertUntyped(
   markdown: string,
   exceptions: readonly Exception[] = NOT_RUN,

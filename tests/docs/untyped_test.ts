@@ -1,14 +1,10 @@
-/**
- * What no test types is right as far as the program and deploy.sh can say without hosts.
- *
- * @module
- */
+/** What no test types is right as far as the program and deploy.sh can say without hosts. */
 
 import assert from "node:assert/strict";
+import { ioTest } from "../permissions.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { PAGES_NOT_RUN } from "./exceptions.ts";
 import { assertDeployed, assertUntyped } from "./untyped.ts";
-import { ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const ignore = Deno.build.os === "windows";

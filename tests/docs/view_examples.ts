@@ -1,12 +1,8 @@
-/**
- * What the examples of messages about views in docs/PROTOCOL.md say they are.
- *
- * @module
- */
+/** What the examples of messages about views in docs/PROTOCOL.md say they are. */
 
-import { RUN } from "../multicast/wire/datagram_fixture.ts";
 import type { Member, Successor } from "../../src/multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../src/multicast/protocol/views/view_messages.ts";
+import { RUN } from "../multicast/wire/datagram_fixture.ts";
 
 const ada: Member = { id: 0, incarnation: 0, name: "ada", host: "10.0.0.7", port: 40_001 };
 const ben: Member = { id: 1, incarnation: 0, name: "ben", host: "10.0.0.8", port: 40_001 };

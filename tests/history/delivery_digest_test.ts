@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import page from "../../docs/PROTOCOL.md" with { type: "text" };
 import fc from "fast-check";
+import page from "../../docs/PROTOCOL.md" with { type: "text" };
 import { DeliveryDigest, type DigestSummary, WINDOW } from "../../src/history/delivery_digest.ts";
 import { SequenceHash, SetHash } from "../../src/history/message_hash.ts";
 

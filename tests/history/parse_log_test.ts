@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { formatJournal, MAX_LINE_LENGTH, MAX_PROBLEMS } from "../../src/history/json_lines.ts";
 import { Journal } from "../../src/history/journal.ts";
+import { formatJournal, MAX_LINE_LENGTH, MAX_PROBLEMS } from "../../src/history/json_lines.ts";
 import { type ParsedLog, parseLog } from "../../src/history/parse_log.ts";
 import { ProcessKeys } from "../../src/history/process_keys.ts";
 

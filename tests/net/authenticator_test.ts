@@ -1,8 +1,8 @@
 /** How closed groups treat members and attackers, over real sockets. */
 
 import assert from "node:assert/strict";
-import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { Authenticator } from "../../src/net/authenticator.ts";
+import { type DatagramHandler, DatagramSocket } from "../../src/net/datagram_socket.ts";
 import { sealWith } from "../../src/net/sealed_stream.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";

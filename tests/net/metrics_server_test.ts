@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { counter, gauge, labeled, type Metrics } from "../../src/os/metrics.ts";
-import { MetricsServer } from "../../src/net/metrics_server.ts";
 import { formatAddress } from "../../src/base/address.ts";
+import { MetricsServer } from "../../src/net/metrics_server.ts";
+import { counter, gauge, labeled, type Metrics } from "../../src/os/metrics.ts";
 import { ioTest } from "../permissions.ts";
 
 interface State {

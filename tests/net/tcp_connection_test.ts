@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type ConnectionOptions, TcpConnection } from "../../src/net/tcp_connection.ts";
 import { encodeFrame } from "../../src/codec/framing.ts";
+import { type ConnectionOptions, TcpConnection } from "../../src/net/tcp_connection.ts";
 import { joined } from "../codec/hex.ts";
 import { ioTest } from "../permissions.ts";
 

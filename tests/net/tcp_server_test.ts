@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import type { Address } from "../../src/base/address.ts";
 import { connectTcp } from "../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../src/net/tcp_connection.ts";
 import { type Acceptor, TcpServer } from "../../src/net/tcp_server.ts";
-import type { Address } from "../../src/base/address.ts";
 import { ioTest } from "../permissions.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { overwrite, writeChunks } from "../../src/os/files.ts";
-import { TemporaryFolder } from "../temporary_folder.ts";
 import { ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 
 ioTest("a failed overwrite restores the file", async () => {
   using dir = new TemporaryFolder();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findCommand, startError } from "../../src/os/find_command.ts";
-import { TemporaryFolder } from "../temporary_folder.ts";
 import { ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 
 /** Asserts that a command isn't found, with this exit code and reason. */
 async function refused(

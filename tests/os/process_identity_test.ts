@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { processIdentity } from "../../src/codec/process_identity.ts";
 import { pause } from "../../src/os/pause.ts";
 import {
   hasExited,
@@ -6,7 +7,6 @@ import {
   type ProcessIdentity,
   processState,
 } from "../../src/os/process_identity.ts";
-import { processIdentity } from "../../src/codec/process_identity.ts";
 import { ioTest } from "../permissions.ts";
 
 const MODULE = import.meta.resolve("../../src/os/process_identity.ts");

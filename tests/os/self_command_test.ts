@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import config from "../../deno.json" with { type: "json" };
 import { BUNDLE_FLAGS, selfCommand } from "../../src/os/self_command.ts";
-import { TemporaryFolder } from "../temporary_folder.ts";
 import { ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 
 Deno.test("the source tree starts its own main.ts with its configuration", () => {
   const root = new URL("../../", import.meta.url);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { notifyServiceManager, ServiceNotifier } from "../../src/os/systemd_notify.ts";
 import { startHere } from "../cli/run_here.ts";
-import { TemporaryFolder } from "../temporary_folder.ts";
 import { ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 
 /** Receives as systemd does. */
 class Receiver implements Disposable {

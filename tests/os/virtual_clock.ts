@@ -1,8 +1,4 @@
-/**
- * Virtual time for link emulation: nothing sleeps, and hours pass in no time.
- *
- * @module
- */
+/** Virtual time for link emulation: nothing sleeps, and hours pass in no time. */
 
 import assert from "node:assert/strict";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { type MachineClocks, WallClock } from "../../src/os/wall_clock.ts";
 import type { Millis } from "../../src/base/process.ts";
 import { Random } from "../../src/base/random.ts";
+import { type MachineClocks, WallClock } from "../../src/os/wall_clock.ts";
 
 const SECOND: Millis = 1000;
 const HOUR: Millis = 3600 * SECOND;

@@ -1,8 +1,6 @@
 /**
  * Ordinary changes of form: what editors, spreadsheets and formatters do to a file without changing
  * what it says.
- *
- * @module
  */
 
 import type { Random } from "../../src/base/random.ts";

@@ -1,8 +1,6 @@
 /**
  * After any ordinary change of form, a file gives the same result or an error, never a different
  * success.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

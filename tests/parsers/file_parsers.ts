@@ -1,38 +1,36 @@
 /**
  * The parsers of files: those that people write, and those that mpcomm has saved, which may be damaged
  * or from anywhere.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
+import { UsageError } from "../../src/cli/exit_codes.ts";
 import { parseMembers } from "../../src/cli/members_file.ts";
 import { parseTopology } from "../../src/cli/topology_file.ts";
 import { LosslessDecoder } from "../../src/history/lossless_decoder.ts";
 import { parseLog } from "../../src/history/parse_log.ts";
 import { ProcessKeys } from "../../src/history/process_keys.ts";
-import { asUtf8, decodeText } from "../../src/os/text_source.ts";
+import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
+import { OperationReader } from "../../src/judge/history/parse_operations.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
 import { parseState } from "../../src/lab/host/deploy/deployed_state.ts";
-import { checkLinearizability } from "../../src/judge/checkers/linearizability.ts";
+import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
 import { findRuns } from "../../src/multicast/history/find_runs.ts";
 import {
   formatNetworkTrace,
   readNetworkTrace,
 } from "../../src/multicast/history/network_trace_file.ts";
-import { OperationReader } from "../../src/judge/history/parse_operations.ts";
+import { asUtf8, decodeText } from "../../src/os/text_source.ts";
+import { parsePayload, readLogTail } from "../../src/participant/host/participant_log_line.ts";
 import {
   parseCoordinatorConfig,
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
-import { parsePayload, readLogTail } from "../../src/participant/host/participant_log_line.ts";
-import { UsageError } from "../../src/cli/exit_codes.ts";
 import { parseCosts } from "../../src/simulation/cli/reference_costs.ts";
 import { formatRun, parseRun } from "../../src/simulation/host/trace_file.ts";
-import { parseStateFile } from "../../src/manager/host/manager_state_file.ts";
-import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
+import { STATE_FORMAT_1 } from "../manager/host/manager_state_fixture.ts";
 import type { Parser } from "./parser.ts";
 
 const encoder = new TextEncoder();

@@ -1,7 +1,5 @@
 /**
  * All readers of files that users write, edit or copy, with valid samples. None needs permissions.
- *
- * @module
  */
 
 import { UsageError } from "../../src/cli/exit_codes.ts";

@@ -9,8 +9,6 @@
  * const [one, same] = [inputs.draw([1, 2]).slice(), inputs.draw([1, 2])];
  * console.assert(one.toHex() === same.toHex());
  * ```
- *
- * @module
  */
 
 import { Random } from "../../src/base/random.ts";
@@ -189,8 +187,10 @@ export class OddInputs {
     }
   }
 
-  /** A sample with something repeated in it as often as there is room, and something odd behind that:
-   * for parsers that would look at the same part again and again. */
+  /**
+   * A sample with something repeated in it as often as there is room, and something odd behind that:
+   * for parsers that would look at the same part again and again.
+   */
   #drawRun(random: Random): void {
     const sample = oneOf(this.#samples, random);
     const at = random.below(sample.length + 1);

@@ -1,8 +1,6 @@
 /**
  * What must hold of a parser, whatever it is given: it reads the input, or refuses it as its callers
  * expect.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -15,8 +13,10 @@ export interface Parser {
   readonly samples: readonly Uint8Array[];
   /** Returns what it reads, perhaps later; null if it is nothing that the parser knows. */
   readonly read: (input: Uint8Array) => unknown;
-  /** The classes of errors with which it may refuse an input: what its callers catch. None if it never
-   * throws. */
+  /**
+   * The classes of errors with which it may refuse an input: what its callers catch. None if it never
+   * throws.
+   */
   readonly refusals?: readonly (new (message?: string) => Error)[];
   /** Writes what was read, where there is an encoder. */
   readonly write?: (value: never) => Uint8Array;

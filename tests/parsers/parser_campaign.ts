@@ -9,8 +9,6 @@
  * The second command repeats one input. Times are those of the processor, so a busy machine doesn't
  * matter. The task limits the heap, since the engine would otherwise use what there is before it
  * collects anything.
- *
- * @module
  */
 
 import process from "node:process";

@@ -1,8 +1,6 @@
 /**
  * The thread of a campaign that gives parsers their inputs. The other one watches it, since a parser
  * that never ends can't tell.
- *
- * @module
  */
 
 import process from "node:process";
@@ -96,9 +94,11 @@ async function tryParser(
   self.postMessage({ type: "parser", what: parser.what, inputs: tried, accepted, ms });
 }
 
-/** Tries an input again, since the machine may have been busy, or the memory that of others.
+/**
+ * Tries an input again, since the machine may have been busy, or the memory that of others.
  *
- * @throws {Error} if it takes too much each time. */
+ * @throws {Error} if it takes too much each time.
+ */
 async function measure(trial: ParserTrial, number: number): Promise<void> {
   let [leastMs, leastBytes] = [Infinity, Infinity];
   for (let i = 0; i < 3; i++) {

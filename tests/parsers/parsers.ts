@@ -1,14 +1,12 @@
 /**
  * All parsers of bytes that anybody may have sent or saved, and the odd inputs that each is tried with.
- *
- * @module
  */
 
 import { FILE_PARSERS } from "./file_parsers.ts";
 import { BINARY, OddInputs, TEXT } from "./odd_inputs.ts";
 import { type Parser, tryInput } from "./parser.ts";
-import { SEALED_PARSERS } from "./sealed_parsers.ts";
 import { PROGRAM_PARSERS } from "./program_parsers.ts";
+import { SEALED_PARSERS } from "./sealed_parsers.ts";
 import { WIRE_PARSERS } from "./wire_parsers.ts";
 
 /** All of them. Their places are part of what a seed draws. */
@@ -34,9 +32,11 @@ export class ParserTrial {
     this.#inputs = new OddInputs(parser.samples, parser.isText ? TEXT : BINARY);
   }
 
-  /** Tries the input with this number. Returns whether it was accepted.
+  /**
+   * Tries the input with this number. Returns whether it was accepted.
    *
-   * @throws {Error} which shows the input, if something doesn't hold. */
+   * @throws {Error} which shows the input, if something doesn't hold.
+   */
   async run(number: number): Promise<boolean> {
     const input = this.#inputs.draw([...this.#words, number]);
     try {

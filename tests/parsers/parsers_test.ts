@@ -1,17 +1,15 @@
 /**
  * Parsers read what is valid, and refuse or read what is nearly so. `deno task campaigns parsers` tries ten
  * million inputs, and looks at their time and memory too.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { effort } from "../effort.ts";
+import { ioTest } from "../permissions.ts";
 import { filesBelow } from "../scripts/files_below.ts";
 import { firstSeed } from "../seeds.ts";
 import { tryInput } from "./parser.ts";
 import { PARSERS, ParserTrial } from "./parsers.ts";
-import { ioTest } from "../permissions.ts";
 
 const INPUTS = effort(400);
 

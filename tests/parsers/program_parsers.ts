@@ -1,21 +1,19 @@
 /**
  * The parsers of what programs say to their members and to `mpcomm test`, and of what is said about them.
- *
- * @module
  */
 
+import { NO_PLAN } from "../../src/base/fault_plan.ts";
+import { encodeFrame } from "../../src/codec/framing.ts";
+import type { Channel, RequestHandler } from "../../src/member/host/channel.ts";
 import { JsonChannel } from "../../src/member/host/json_channel.ts";
 import { MsgpackChannel } from "../../src/member/host/msgpack_channel.ts";
-import type { Channel, RequestHandler } from "../../src/member/host/channel.ts";
 import { writeMessage } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../src/member/wire/replica_state.ts";
-import { encodeFrame } from "../../src/codec/framing.ts";
-import { NO_PLAN } from "../../src/base/fault_plan.ts";
 import { parseClass } from "../../src/tester/cli/class_file.ts";
+import type { TestFlags } from "../../src/tester/cli/test_options.ts";
 import { parseLine } from "../../src/tester/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
-import type { TestFlags } from "../../src/tester/cli/test_options.ts";
 
 const encoder = new TextEncoder();
 

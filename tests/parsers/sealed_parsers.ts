@@ -1,18 +1,14 @@
-/**
- * The parsers of what is sealed, and of the secret.
- *
- * @module
- */
+/** The parsers of what is sealed, and of the secret. */
 
+import { DatagramSeal, SEAL_RULES } from "../../src/codec/encryption/datagram_seal.ts";
+import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
+import { RecordSeal } from "../../src/codec/encryption/record_seal.ts";
+import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import {
   decodeRefusalNotice,
   encodeRefusalNotice,
   type ReportedRefusal,
 } from "../../src/net/authenticator.ts";
-import { DatagramSeal, SEAL_RULES } from "../../src/codec/encryption/datagram_seal.ts";
-import { Initiator, respond } from "../../src/codec/encryption/noise.ts";
-import { RecordSeal } from "../../src/codec/encryption/record_seal.ts";
-import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
 import type { Parser } from "./parser.ts";
 
 const SECRET = new Uint8Array(32).fill(7);

@@ -1,8 +1,4 @@
-/**
- * The parsers of what comes from a network.
- *
- * @module
- */
+/** The parsers of what comes from a network. */
 
 import assert from "node:assert/strict";
 import { chatCodec } from "../../src/chat/wire/chat_messages.ts";
@@ -11,17 +7,14 @@ import {
   encodeOldGreeting,
   isOldGreeting,
 } from "../../src/chat/wire/old_greeting.ts";
-import { Journal } from "../../src/history/journal.ts";
-import {
-  encodeFrames,
-  type Frame as RelayFrame,
-  FrameDecoder,
-} from "../../src/net/relay_frames.ts";
-import { describeAnswer } from "../../src/net/identify_server.ts";
 import { encodeFrame, frameBody, FrameReader } from "../../src/codec/framing.ts";
 import { decodeValue, encodeValue } from "../../src/codec/msgpack.ts";
 import { decodeGossip, encodeGossip } from "../../src/gossip/wire/gossip_messages.ts";
-import { appendChunk, appendView, journalChunks } from "../../src/peer/host/journal_transfer.ts";
+import { Journal } from "../../src/history/journal.ts";
+import {
+  decodeManagerReply,
+  decodeManagerRequest,
+} from "../../src/manager/wire/manager_messages.ts";
 import { Frame, FrameKind, PATH_KINDS, SegmentKind } from "../../src/multicast/protocol/frame.ts";
 import {
   decodeSegmentPart,
@@ -38,10 +31,6 @@ import {
 import { DatagramReader } from "../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../src/multicast/wire/datagram_writer.ts";
 import { decodeHere, decodeWatch } from "../../src/multicast/wire/liveness_messages.ts";
-import {
-  decodeManagerReply,
-  decodeManagerRequest,
-} from "../../src/manager/wire/manager_messages.ts";
 import {
   decodeMemberReply,
   decodeMemberRequest,
@@ -60,6 +49,14 @@ import {
   encodeViewMessage,
   isViewDatagram,
 } from "../../src/multicast/wire/view_messages.ts";
+import { describeAnswer } from "../../src/net/identify_server.ts";
+import {
+  encodeFrames,
+  type Frame as RelayFrame,
+  FrameDecoder,
+} from "../../src/net/relay_frames.ts";
+import { appendChunk, appendView, journalChunks } from "../../src/peer/host/journal_transfer.ts";
+import type { Checkpoint, Entry } from "../../src/persistent/protocol/replication/entries.ts";
 import { DeliverFrames } from "../../src/persistent/wire/deliver_frames.ts";
 import {
   decodeCoordinatorReply,
@@ -69,7 +66,6 @@ import {
   decodeReceive,
   type DeliveryMessage,
 } from "../../src/persistent/wire/persistent_messages.ts";
-import type { Checkpoint, Entry } from "../../src/persistent/protocol/replication/entries.ts";
 import {
   decodeAnswers,
   decodeCheckpoint,
@@ -82,15 +78,16 @@ import {
   encodeMessages,
   encodePlain,
 } from "../../src/persistent/wire/stored_data.ts";
+import { decodeListPart, encodeListPart } from "../../src/token_ring/wire/list_datagrams.ts";
 import {
   decodeRingReply,
   decodeRingRequest,
 } from "../../src/token_ring/wire/ring_control_messages.ts";
 import { RingDatagrams } from "../../src/token_ring/wire/ring_datagrams.ts";
-import { decodeListPart, encodeListPart } from "../../src/token_ring/wire/list_datagrams.ts";
 import type { RingDatagram } from "../../src/token_ring/wire/ring_templates.ts";
 import { joined } from "../codec/hex.ts";
 import { gossip, GOSSIP_BODIES } from "../gossip/wire/gossip_fixture.ts";
+import * as manager from "../manager/wire/manager_fixture.ts";
 import * as control from "../multicast/wire/control_fixture.ts";
 import {
   assertInRange,
@@ -104,7 +101,6 @@ import {
   stopPayload,
   text,
 } from "../multicast/wire/datagram_fixture.ts";
-import * as manager from "../manager/wire/manager_fixture.ts";
 import * as persistent from "../persistent/wire/persistent_fixture.ts";
 import { RING_REPLIES, RING_REQUESTS } from "../token_ring/wire/ring_control_fixture.ts";
 import { GROUP, RING_MESSAGES, SIZE as RING_SIZE, TOKEN } from "../token_ring/wire/ring_fixture.ts";

@@ -1,11 +1,7 @@
-/**
- * Real NATS servers on this machine: the `nats-server` on the PATH, or Debian's.
- *
- * @module
- */
+/** Real NATS servers on this machine: the `nats-server` on the PATH, or Debian's. */
 
-import { pause } from "../../src/os/pause.ts";
 import { type Address, formatAddress } from "../../src/base/address.ts";
+import { pause } from "../../src/os/pause.ts";
 import { Program } from "../cli/processes.ts";
 import { freePorts } from "../free_ports.ts";
 
@@ -21,9 +17,11 @@ export const CAN_SYNC = NATS_SERVER !== null && !/^2\.\d\./.test(NATS_SERVER.ver
 
 /** How servers are set up. */
 export interface ClusterOptions {
-  /** One isn't a cluster.
+  /**
+   * One isn't a cluster.
    *
-   * @default {3} */
+   * @default {3}
+   */
   readonly size?: number;
   /** @default {CAN_SYNC} */
   readonly syncs?: boolean;
@@ -60,8 +58,10 @@ export class NatsCluster implements AsyncDisposable {
   readonly #folder: string;
   readonly #routes: readonly Address[];
 
-  /** Starts them, with their stores in a folder that they remove in the end. Resolves when they have
-   * elected a leader. */
+  /**
+   * Starts them, with their stores in a folder that they remove in the end. Resolves when they have
+   * elected a leader.
+   */
   static async start(options: ClusterOptions = {}, parent?: string): Promise<NatsCluster> {
     for (;;) {
       const cluster = new NatsCluster(options.size ?? 3, parent);

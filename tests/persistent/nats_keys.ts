@@ -1,8 +1,4 @@
-/**
- * Certificates and JWTs for real NATS servers.
- *
- * @module
- */
+/** Certificates and JWTs for real NATS servers. */
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -17,8 +13,10 @@ export async function openssl(folder: string, line: string): Promise<void> {
   assert.ok(success, new TextDecoder().decode(stderr));
 }
 
-/** Writes NAME.pem and NAME.key for `ca`, for its `server` and `client`, and for a self-signed
- * `outsider`. Returns a server's `tls` block with `more` in it. */
+/**
+ * Writes NAME.pem and NAME.key for `ca`, for its `server` and `client`, and for a self-signed
+ * `outsider`. Returns a server's `tls` block with `more` in it.
+ */
 export async function makeCertificates(folder: string, more = ""): Promise<string> {
   const certify = (name: string) =>
     "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 " +
@@ -62,9 +60,11 @@ export class Operator {
     ].join("\n");
   }
 
-  /** The credentials file of a new user, as `nsc` writes it.
+  /**
+   * The credentials file of a new user, as `nsc` writes it.
    *
-   * @param exp When it expires, in seconds since the epoch. */
+   * @param exp When it expires, in seconds since the epoch.
+   */
   creds(exp?: number): string {
     const user = nkeys.createUser();
     return [

@@ -16,8 +16,6 @@
  * member.compare({ state: "gone", hops: [3] });
  * assert.deepEqual(member.differences, ["name is missing", `state is "gone", not 'up' | 'down'`]);
  * ```
- *
- * @module
  */
 
 /** The description of a value. */

@@ -4,16 +4,14 @@
  *
  * Most of them spend their time waiting, so they run side by side, and all but one in the test's own
  * process, because starting one costs more than what it does here.
- *
- * @module
  */
 
 import { basename, dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { LOCAL_LAUNCHER } from "../../src/lab/host/launcher.ts";
+import { ask as tell } from "../cli/nodes.ts";
 import { type PrintedEvent, Program, RunningProcess } from "../cli/processes.ts";
 import { spawnHere, startHere } from "../cli/run_here.ts";
-import { ask as tell } from "../cli/nodes.ts";
 import { freePort, freePorts } from "../free_ports.ts";
 
 /** How a command line ended. */
@@ -24,8 +22,10 @@ export interface Outcome {
   readonly events: readonly PrintedEvent[];
 }
 
-/** How long to wait for the runs. One that waits for an event that has been renamed never gets any
- * further, and what the others printed is enough to say which event is missing. */
+/**
+ * How long to wait for the runs. One that waits for an event that has been renamed never gets any
+ * further, and what the others printed is enough to say which event is missing.
+ */
 const FAILURE_TIMEOUT_MS = 100_000;
 
 /** What came of all runs. */
@@ -69,8 +69,10 @@ export async function everydayRuns(more: readonly string[]): Promise<Outcomes> {
   return { outcomes: stage.outcomes, failures };
 }
 
-/** Starts the runs and collects their outcomes. In command lines and files, `%/` stands for a temporary
- * folder that they share. */
+/**
+ * Starts the runs and collects their outcomes. In command lines and files, `%/` stands for a temporary
+ * folder that they share.
+ */
 class Stage {
   readonly #programs: [line: string, program: Program][] = [];
   readonly #folder: string;

@@ -11,19 +11,17 @@
  *   fills.
  * - `events.json`: the events of each command, and the files it writes for other programs. See
  *   `description.ts` for the notation.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../main.ts";
 import { parseOptions } from "../../src/cli/parse_options.ts";
+import { ioTest } from "../permissions.ts";
 import commands from "./commands.json" with { type: "json" };
 import { type Described, Description } from "./description.ts";
 import events from "./events.json" with { type: "json" };
 import { everydayRuns, type Outcome } from "./everyday_runs.ts";
 import exitCodes from "./exit_codes.json" with { type: "json" };
-import { ioTest } from "../permissions.ts";
 
 /** Options that every command has. */
 const COMMON: Record<string, string[]> = {

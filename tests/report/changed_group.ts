@@ -1,8 +1,8 @@
 /** A hand-written run with membership changes: process 2 crashes and rejoins as process 3. */
 
+import type { ViewRecord } from "../../src/base/view_record.ts";
 import { Journal } from "../../src/history/journal.ts";
 import type { Run } from "../../src/history/run.ts";
-import type { ViewRecord } from "../../src/base/view_record.ts";
 import { LinearOrder } from "../../src/report/linear_order.ts";
 import { createScene, type Scene } from "../../src/report/model/scene.ts";
 import type { OrderReport } from "../../src/report/report_data.ts";

@@ -1,8 +1,6 @@
 /**
  * Self-extracting files for tests: as `scripts/self_extracting.ts` makes them, but with a small
  * shell script in place of Deno, so that each costs milliseconds.
- *
- * @module
  */
 
 import { pack, type PackedPart } from "../../scripts/packed_part.ts";
@@ -104,8 +102,10 @@ export interface Result {
   readonly stderr: string;
 }
 
-/** The bytes of a self-extracting file whose program is the shell script `program`, and whose runtime
- * wants `interpreter`. */
+/**
+ * The bytes of a self-extracting file whose program is the shell script `program`, and whose runtime
+ * wants `interpreter`.
+ */
 export async function archiveBytes(
   program: string,
   system = SYSTEM,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { versionLine } from "../../src/cli/version.ts";
+import config from "../../deno.json" with { type: "json" };
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { withCommit } from "../../scripts/program_bundle.ts";
-import config from "../../deno.json" with { type: "json" };
+import { versionLine } from "../../src/cli/version.ts";
 import { ioTest } from "../permissions.ts";
 
 /** Runs git in `folder`, with nothing from the user's own configuration. */

@@ -1,8 +1,4 @@
-/**
- * `scripts/compile.ts` with a small program of its own, and the real Deno.
- *
- * @module
- */
+/** `scripts/compile.ts` with a small program of its own, and the real Deno. */
 
 import assert from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
@@ -12,10 +8,10 @@ import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
 import { VERSION } from "../../src/cli/version.ts";
 import { BOUND_MS } from "../news.ts";
+import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
-import { ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 

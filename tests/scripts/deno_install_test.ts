@@ -1,15 +1,11 @@
-/**
- * The README's `deno install` line. It asks the npm registry for packages.
- *
- * @module
- */
+/** The README's `deno install` line. It asks the npm registry for packages. */
 
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { freePort } from "../free_ports.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
-import { freePort } from "../free_ports.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 

@@ -1,11 +1,9 @@
-/**
- * Walks a folder.
- *
- * @module
- */
+/** Walks a folder. */
 
-/** Yields the files below a folder by their paths from it; files and folders with a name in
- * `skipped` are left out. */
+/**
+ * Yields the files below a folder by their paths from it; files and folders with a name in
+ * `skipped` are left out.
+ */
 export async function* filesBelow(
   folder: URL,
   skipped: ReadonlySet<string> = new Set(),

@@ -1,8 +1,6 @@
 /**
  * The npm package, made and installed by the real npm from a repository on this machine, in folders
  * outside of the checkout.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -11,8 +9,8 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import config from "../../deno.json" with { type: "json" };
 import project from "../../package.json" with { type: "json" };
 import { startHere } from "../cli/run_here.ts";
-import { TemporaryFolder } from "../temporary_folder.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 

@@ -4,19 +4,19 @@ import { createHash } from "node:crypto";
 import { dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gunzipSync } from "node:zlib";
+import config from "../../deno.json" with { type: "json" };
+import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { packProgram } from "../../scripts/packed_program.ts";
 import { bundleProgram, withCommit } from "../../scripts/program_bundle.ts";
 import { release } from "../../scripts/release.ts";
-import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { type Platform, PLATFORMS } from "../../scripts/release/platforms.ts";
-import config from "../../deno.json" with { type: "json" };
 import { denoDir } from "../deno_dir.ts";
 import { effort } from "../effort.ts";
+import { writeExecutable } from "../executable_file.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
 import { beginningOf, contentOf, takeApart } from "./self_extracted.ts";
-import { writeExecutable } from "../executable_file.ts";
-import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -95,8 +95,10 @@ class Made implements AsyncDisposable {
   }
 }
 
-/** Checks an executable's bytes, and returns the program in it. What isn't looked at is as it was
- * pinned. */
+/**
+ * Checks an executable's bytes, and returns the program in it. What isn't looked at is as it was
+ * pinned.
+ */
 async function look({ name, system, runtime: pin }: Platform, path: string) {
   const { head, program, runtime } = takeApart(await Deno.readFile(path));
   assert.ok(head.startsWith("#!/bin/sh\n") && head.includes(`for ${system}.\n`));

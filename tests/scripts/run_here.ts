@@ -4,8 +4,6 @@
  * ```ts ignore
  * const { code, stderr } = await runHere("compile", () => compile(["--kind", "tarball"]));
  * ```
- *
- * @module
  */
 
 import process from "node:process";
@@ -18,8 +16,10 @@ export interface Result {
   readonly stderr: string;
 }
 
-/** Runs the script `name`, which does `work`. Only one can run at a time, since what this isolate
- * writes meanwhile is taken for the script's. */
+/**
+ * Runs the script `name`, which does `work`. Only one can run at a time, since what this isolate
+ * writes meanwhile is taken for the script's.
+ */
 export async function runHere(
   name: string,
   work: () => Promise<number>,

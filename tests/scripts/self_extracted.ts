@@ -1,8 +1,4 @@
-/**
- * Takes a self-extracting file apart without running it, by what its head says.
- *
- * @module
- */
+/** Takes a self-extracting file apart without running it, by what its head says. */
 
 import assert from "node:assert/strict";
 import type { Buffer } from "node:buffer";
@@ -36,8 +32,10 @@ export function contentOf({ stream, skipBytes, sizeBytes }: Part): Buffer {
   return content;
 }
 
-/** The first 32 bytes of what a part is unpacked to, and what the archive that it lies in says of its
- * name and its size: without the hundred megabytes behind them. */
+/**
+ * The first 32 bytes of what a part is unpacked to, and what the archive that it lies in says of its
+ * name and its size: without the hundred megabytes behind them.
+ */
 export function beginningOf({ stream, skipBytes }: Part) {
   // An archive has a header of 512 bytes in front of each file.
   const options = { finishFlush: constants.Z_SYNC_FLUSH };

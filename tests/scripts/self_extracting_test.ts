@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { Archive, archiveBytes, WHOLE } from "./archive.ts";
+import { readStart } from "../../scripts/shell_template.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
-import { readStart } from "../../scripts/shell_template.ts";
+import { Archive, archiveBytes, WHOLE } from "./archive.ts";
 
 /** A program that prints its arguments, one in brackets a line. */
 const ECHO = `printf '[%s]\\n' "$@"\n`;
@@ -524,8 +524,10 @@ const WITH_MOUNTS = {
   ignore: !IS_ROOT || !await succeeds("unshare", ["-m", "setpriv", `--reuid=${OTHER}`, "true"]),
 };
 
-/** Runs `script` as root, with a new /tmp that has the mount `options`. It finds the executable, which
- * prints its cache, and an empty `home` in /mnt; `user COMMAND` runs a command as another user. */
+/**
+ * Runs `script` as root, with a new /tmp that has the mount `options`. It finds the executable, which
+ * prints its cache, and an empty `home` in /mnt; `user COMMAND` runs a command as another user.
+ */
 async function withTmp(options: string, script: string) {
   await using archive = await Archive.make(`echo "\${program%/*/*}"\n`);
   const setup = `exec 3<"$1" && mount -t tmpfs -o mode=755 none /mnt && cd /mnt &&

@@ -1,8 +1,4 @@
-/**
- * What happens to a group, of whichever system, and what is measured of it.
- *
- * @module
- */
+/** What happens to a group, of whichever system, and what is measured of it. */
 
 import type { Group, Load, MemberReport } from "../machines/group.ts";
 import type { Machines } from "../machines/machines.ts";
@@ -13,8 +9,10 @@ export const MIN_GAP_MS = 10;
 /** One thing that happens to a group. */
 export interface Course extends Load {
   readonly name: string;
-  /** A member is killed with -9, or its machine's link goes down; with `busy`, nobody crashes, but
-   * all processors have something else to do. */
+  /**
+   * A member is killed with -9, or its machine's link goes down; with `busy`, nobody crashes, but
+   * all processors have something else to do.
+   */
   readonly fault: "kill" | "unplug" | "busy";
   /** The member whom it happens to, from 1. */
   readonly victim?: number;
@@ -47,9 +45,11 @@ export interface Contender {
   start(machines: Machines, folder: string, course: Course): Promise<Group>;
 }
 
-/** The survivors' reports as one outcome.
+/**
+ * The survivors' reports as one outcome.
  *
- * @throws {Error} if one of them hardly delivered anything. */
+ * @throws {Error} if one of them hardly delivered anything.
+ */
 export function combine(
   reports: readonly MemberReport[],
   victim: number | undefined,

@@ -1,15 +1,11 @@
-/**
- * Groups of mpcomm of which each peer writes its own log.
- *
- * @module
- */
+/** Groups of mpcomm of which each peer writes its own log. */
 
 import { createHash } from "node:crypto";
 import { pause } from "../../../src/os/pause.ts";
-import { linesOf } from "../persistent/lines.ts";
 import type { Group, MemberReport } from "../machines/group.ts";
 import { end, type Machines } from "../machines/machines.ts";
 import { startPeers } from "../machines/mpcomm.ts";
+import { linesOf } from "../persistent/lines.ts";
 import { type Contender, type Course, MIN_GAP_MS } from "./measurement.ts";
 
 /** What each member would multicast without an interval: more than it can in that time. */

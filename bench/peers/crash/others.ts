@@ -1,8 +1,4 @@
-/**
- * The other systems, as they ship.
- *
- * @module
- */
+/** The other systems, as they ship. */
 
 import { startCorosync } from "../machines/corosync.ts";
 import { startJgroups } from "../machines/jgroups.ts";

@@ -1,8 +1,4 @@
-/**
- * Lets a group meet its fate.
- *
- * @module
- */
+/** Lets a group meet its fate. */
 
 import { pause } from "../../../src/os/pause.ts";
 import { end, Machines } from "../machines/machines.ts";
@@ -14,9 +10,11 @@ const BEFORE_FAULT_MS = 3000;
 /** Nobody takes longer to start, or to come to an end after the last multicast. */
 const FAILURE_TIMEOUT_MS = 120_000;
 
-/** Plays a course with a system.
+/**
+ * Plays a course with a system.
  *
- * @throws {Error} if not all survivors come to an end. */
+ * @throws {Error} if not all survivors come to an end.
+ */
 export async function play(
   contender: Contender,
   course: Course,

@@ -1,8 +1,4 @@
-/**
- * mpcomm beside a TCP connection that goes the same narrow way.
- *
- * @module
- */
+/** mpcomm beside a TCP connection that goes the same narrow way. */
 
 import { pause } from "../../../src/os/pause.ts";
 import { type Bottleneck, FOLDER, Machines } from "../machines/machines.ts";
@@ -17,10 +13,12 @@ const SECONDS = 25;
 const [FROM_MS, UNTIL_MS] = [8000, 23_000];
 const FAILURE_TIMEOUT_MS = 60_000;
 
-/** The shares of a bottleneck that mpcomm and TCP get, from 0 to 1.
+/**
+ * The shares of a bottleneck that mpcomm and TCP get, from 0 to 1.
  *
  * @param isBeforeAll Whether all that the first machine sends goes through it, or only what it sends to
- * the second one, to which the TCP connection goes. */
+ * the second one, to which the TCP connection goes.
+ */
 export async function sharesBesideTcp(
   megabitsPerSecond: number,
   isBeforeAll: boolean,

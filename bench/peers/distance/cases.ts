@@ -1,8 +1,4 @@
-/**
- * What is measured, and the marks for it.
- *
- * @module
- */
+/** What is measured, and the marks for it. */
 
 import { corosync } from "../corosync.ts";
 import { FOLDER } from "../machines/machines.ts";

@@ -1,13 +1,9 @@
-/**
- * Labs over emulated distances, run as a user runs them: with journals and checkers on.
- *
- * @module
- */
+/** Labs over emulated distances, run as a user runs them: with journals and checkers on. */
 
 import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";
 import { regionOf } from "../../../src/net/emulation/topology.ts";
-import { promisedProperties, type RunEvent } from "../../../src/report/run_event.ts";
 import { selfCommand } from "../../../src/os/self_command.ts";
+import { promisedProperties, type RunEvent } from "../../../src/report/run_event.ts";
 import { complain } from "../output.ts";
 
 /** All of them multicast. */
@@ -35,16 +31,20 @@ export interface Distance {
   readonly payloadBytes: number;
 }
 
-/** Ordered messages a second at the slowest member, if all multicast as fast as flow control allows;
- * `expected` says about how many. */
+/**
+ * Ordered messages a second at the slowest member, if all multicast as fast as flow control allows;
+ * `expected` says about how many.
+ */
 export async function fullRate(distance: Distance, expected: number): Promise<number> {
   const messages = Math.ceil(expected * FULL_RATE_SECONDS / MEMBERS);
   const { deliveredPerSecond } = await runLab(distance, messages, 0, LIMIT_SECONDS);
   return deliveredPerSecond ?? NaN;
 }
 
-/** The 99th percentile of the time until the last member has delivered, in milliseconds, if all
- * members together multicast this many messages a second. */
+/**
+ * The 99th percentile of the time until the last member has delivered, in milliseconds, if all
+ * members together multicast this many messages a second.
+ */
 export async function latencyP99Ms(distance: Distance, perSecond: number): Promise<number> {
   const intervalMs = MEMBERS * 1000 / perSecond;
   const messages = Math.ceil(PACED_SECONDS * 1000 / intervalMs);
@@ -73,10 +73,12 @@ async function runLab(
   return judged(JSON.parse(line));
 }
 
-/** Returns a run if it kept its promises, as far as that can be said when it was cut off; says on
+/**
+ * Returns a run if it kept its promises, as far as that can be said when it was cut off; says on
  * stderr what kept it from being faster.
  *
- * @throws {Error} if it didn't keep them. */
+ * @throws {Error} if it didn't keep them.
+ */
 export function judged(event: RunEvent): RunEvent {
   const { paths, slowest, busyRates, overflowed } = event;
   complain(`  ${JSON.stringify({ paths, slowest, busyRates, overflowed })}`);

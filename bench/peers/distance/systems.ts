@@ -1,8 +1,4 @@
-/**
- * Groups of several systems on machines that are far apart.
- *
- * @module
- */
+/** Groups of several systems on machines that are far apart. */
 
 import { fileURLToPath } from "node:url";
 import { AWS_2020 } from "../../../src/net/emulation/topologies.ts";

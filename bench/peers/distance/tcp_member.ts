@@ -6,8 +6,6 @@
  *
  * The first SENDERS members send messages of BYTES bytes to all others for so long. No member gets
  * ahead of another by more than the connections hold. Prints one line of JSON when all have arrived.
- *
- * @module
  */
 
 import { pause } from "../../../src/os/pause.ts";

@@ -1,7 +1,5 @@
 /**
  * What is measured of a gossip network, of whichever system: what one node says, and when all have it.
- *
- * @module
  */
 
 import type { Millis } from "../../../src/base/process.ts";
@@ -20,13 +18,17 @@ export interface Sizes {
 
 /** What came out of one run. */
 export interface Result {
-  /** For each word, from saying it until the last node has told its user; Infinity if one hasn't
-   * within {@linkcode MISSED_MS}. */
+  /**
+   * For each word, from saying it until the last node has told its user; Infinity if one hasn't
+   * within {@linkcode MISSED_MS}.
+   */
   readonly wordMs: readonly Millis[];
   /** Words that a node told its user again. */
   readonly repeated: number;
-  /** For each kill -9, until the last of the others has told its user; Infinity if one hasn't within
-   * {@linkcode UNSEEN_MS}. */
+  /**
+   * For each kill -9, until the last of the others has told its user; Infinity if one hasn't within
+   * {@linkcode UNSEEN_MS}.
+   */
   readonly killMs: readonly Millis[];
   /** How often a node said of another one that it was gone, though it was not. */
   readonly falseAlarms: number;

@@ -1,8 +1,6 @@
 /**
  * mpcomm as its users run it: nodes that are processes of their own, told what to do by lines on their
  * stdin.
- *
- * @module
  */
 
 import { type SelfCommand, selfCommand } from "../../../src/os/self_command.ts";
@@ -119,9 +117,11 @@ class Node {
     this.#died.catch(() => {/* Only who waits for it is interested. */});
   }
 
-  /** Resolves when it takes so many others for being up.
+  /**
+   * Resolves when it takes so many others for being up.
    *
-   * @throws {Error} if it ends instead. */
+   * @throws {Error} if it ends instead.
+   */
   async meet(others: number): Promise<void> {
     const met = new Promise<void>((resolve) => {
       this.#onPeer = () => this.#up >= others && resolve();

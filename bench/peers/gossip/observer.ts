@@ -1,8 +1,4 @@
-/**
- * What the nodes of a network tell their users, with the bench's clock.
- *
- * @module
- */
+/** What the nodes of a network tell their users, with the bench's clock. */
 
 import type { Millis } from "../../../src/base/process.ts";
 import type { Listener } from "./measurement.ts";

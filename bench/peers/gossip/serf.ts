@@ -3,8 +3,6 @@
  *
  * An agent holds news of members back for a second or more, to tell several at a time; this is part of
  * what its users see. What it sends is counted by itself, and sent to a port of ours.
- *
- * @module
  */
 
 import { freePorts } from "../../../tests/free_ports.ts";

@@ -1,8 +1,6 @@
 /**
  * The RPC of a serf agent: msgpack values on a kept TCP connection. A request is a header with a
  * number and a body; an answer is a header with that number and, for some requests, a body.
- *
- * @module
  */
 
 // @ts-types="msgpackr"

@@ -3,8 +3,6 @@
  * `sequencer.xml`, which it ships, on the loopback interface and with a shorter search for others.
  * It runs over UDP with IP multicast. Over TCP, as `tcp.xml` ships it, it was slower in the two
  * things that were tried: the rate with 64 B, and one message after the other.
- *
- * @module
  */
 
 /** What is chosen. */

@@ -1,15 +1,11 @@
-/**
- * Groups of corosync: a daemon and a client on each machine.
- *
- * @module
- */
+/** Groups of corosync: a daemon and a client on each machine. */
 
 import { fileURLToPath } from "node:url";
 import { pause } from "../../../src/os/pause.ts";
 import { runTool } from "../measurement.ts";
 import { linesOf } from "../persistent/lines.ts";
-import type { Machines } from "./machines.ts";
 import type { Group, Load, MemberReport } from "./group.ts";
+import type { Machines } from "./machines.ts";
 
 /** Over long distances they take 20 s. */
 const FAILURE_TIMEOUT_MS = 60_000;

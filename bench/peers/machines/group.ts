@@ -1,8 +1,4 @@
-/**
- * A group of any system, with a member on each machine.
- *
- * @module
- */
+/** A group of any system, with a member on each machine. */
 
 /** How its members multicast. */
 export interface Load {

@@ -1,15 +1,13 @@
 /**
  * Groups of JGroups: a virtual machine for each member, with the stack `sequencer.xml` that it ships.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";
 import { JAR } from "../jgroups.ts";
 import { runTool } from "../measurement.ts";
 import { linesOf } from "../persistent/lines.ts";
-import { addressOf, type Machines } from "./machines.ts";
 import type { Group, Load, MemberReport } from "./group.ts";
+import { addressOf, type Machines } from "./machines.ts";
 
 /** Starts a group; resolves when all members have connected. */
 export async function startJgroups(

@@ -3,8 +3,6 @@
  * between them that are long, narrow or bad, and a plug to pull.
  *
  * The kernel takes it all away with the process that has made it: see {@linkcode inNamespaces}.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";
@@ -27,9 +25,11 @@ const INSIDE = "MPCOMM_BENCH_INSIDE";
 /** A folder in memory, which nobody outside sees, and which ends with the namespaces. */
 export const FOLDER = "/media";
 
-/** Runs this program again in namespaces that end with it, unless it is the one that runs there.
+/**
+ * Runs this program again in namespaces that end with it, unless it is the one that runs there.
  *
- * @returns its exit code, or undefined inside. */
+ * @returns its exit code, or undefined inside.
+ */
 export async function inNamespaces(): Promise<number | undefined> {
   if (Deno.env.get(INSIDE) !== undefined) {
     void endWithInput();
@@ -153,8 +153,10 @@ export class Machines implements AsyncDisposable {
     return all;
   }
 
-  /** Starts a program on a machine: its process is the child, so it can be killed. It ends with the
-   * machines. */
+  /**
+   * Starts a program on a machine: its process is the child, so it can be killed. It ends with the
+   * machines.
+   */
   spawn(machine: number, command: string, args: readonly string[]): Deno.ChildProcess {
     const program = this.#command(machine, command, args, "piped").spawn();
     this.#programs.push(program);

@@ -1,8 +1,6 @@
 /**
  * mpcomm as a user runs it on several machines: `mpcomm peer` on each, and `mpcomm manager` and
  * `mpcomm compare` on one more.
- *
- * @module
  */
 
 import { selfCommand } from "../../../src/os/self_command.ts";

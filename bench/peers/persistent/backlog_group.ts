@@ -1,8 +1,6 @@
 /**
  * A group whose store only grows: the member `away` is offline, so all messages stay, and the member
  * `online` logs them.
- *
- * @module
  */
 
 import { pause } from "../../../src/os/pause.ts";

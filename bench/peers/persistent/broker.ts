@@ -1,8 +1,4 @@
-/**
- * A broker that runs, with subscribers of ours, each a process of its own.
- *
- * @module
- */
+/** A broker that runs, with subscribers of ours, each a process of its own. */
 
 import { fileURLToPath } from "node:url";
 import { linesOf } from "./lines.ts";

@@ -1,8 +1,6 @@
 /**
  * A TCP connection as the drivers use it: what one turn sends goes out with one write, and what
  * comes in is handed to a parser, which says how much of it was whole.
- *
- * @module
  */
 
 const READ_BYTES = 16 * 1024;

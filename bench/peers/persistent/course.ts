@@ -1,8 +1,4 @@
-/**
- * The measurements of one run, one after the other, with one system.
- *
- * @module
- */
+/** The measurements of one run, one after the other, with one system. */
 
 import {
   now,

@@ -1,8 +1,4 @@
-/**
- * The executable that is measured: it starts the runtime with other flags than the source gets.
- *
- * @module
- */
+/** The executable that is measured: it starts the runtime with other flags than the source gets. */
 
 import { fileURLToPath } from "node:url";
 
@@ -20,8 +16,10 @@ export async function compile(): Promise<void> {
   }
 }
 
-/** The most memory that a process has had so far, and how much of what it has now is its alone, in MiB.
- * The rest is the runtime's code, which all processes share. Linux only. */
+/**
+ * The most memory that a process has had so far, and how much of what it has now is its alone, in MiB.
+ * The rest is the runtime's code, which all processes share. Linux only.
+ */
 export function memoryOf(pid: number): { readonly peak: number; readonly own: number } {
   const status = Deno.readTextFileSync(`/proc/${pid}/status`);
   const read = (name: string) => Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)![1]) / 1024;

@@ -1,8 +1,4 @@
-/**
- * The frames of mpcomm's protocol, as a parser.
- *
- * @module
- */
+/** The frames of mpcomm's protocol, as a parser. */
 
 import { HEADER_BYTES, readFrameLength } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";

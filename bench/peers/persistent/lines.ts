@@ -1,8 +1,4 @@
-/**
- * Lines of a stream.
- *
- * @module
- */
+/** Lines of a stream. */
 
 /** The lines of a stream, as they come. */
 export async function* linesOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<string> {

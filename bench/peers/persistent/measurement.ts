@@ -1,7 +1,5 @@
 /**
  * What is measured of a persistent multicast, of whichever system: one publisher, ten subscribers.
- *
- * @module
  */
 
 import { WallClock } from "../../../src/os/wall_clock.ts";
@@ -54,8 +52,10 @@ export interface Publisher {
 
 /** One of the subscribers. It verifies that each message comes once, in order and as it was sent. */
 export interface Subscriber {
-  /** Resolves when it has messages 0 to `count` - 1, with the time of that, in milliseconds since the
-   * epoch. */
+  /**
+   * Resolves when it has messages 0 to `count` - 1, with the time of that, in milliseconds since the
+   * epoch.
+   */
   received(count: number): Promise<number>;
   /** Goes offline. Messages wait for it from now on. */
   leave(): Promise<void>;

@@ -1,9 +1,6 @@
-/**
- * Mosquitto: MQTT 3.1.1 with QoS 1 and sessions that outlive their connections.
- *
- * @module
- */
+/** Mosquitto: MQTT 3.1.1 with QoS 1 and sessions that outlive their connections. */
 
+import { startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
 import {
   type Contender,
@@ -13,7 +10,6 @@ import {
   type Publisher,
   untilListening,
 } from "./measurement.ts";
-import { startService } from "./broker.ts";
 import type { Feed, FeedOptions } from "./subscriber.ts";
 
 /** How to get it. */

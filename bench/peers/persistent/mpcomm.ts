@@ -1,8 +1,6 @@
 /**
  * mpcomm as its users run it: a coordinator and ten participants, all of them real processes with
  * stores and logs; a publisher that speaks the documented protocol, in the name of one of them.
- *
- * @module
  */
 
 import { encodeFrame } from "../../../src/codec/framing.ts";
@@ -12,10 +10,9 @@ import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_
 import { NatsCluster } from "../../../tests/persistent/nats_cluster.ts";
 import { endServer, startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
-import { bodies, frames } from "./frames.ts";
 import { EXECUTABLE } from "./executable.ts";
+import { bodies, frames } from "./frames.ts";
 import { linesOf } from "./lines.ts";
-import { describeServers } from "./nats.ts";
 import {
   type Contender,
   freePort,
@@ -28,14 +25,17 @@ import {
   type Subscriber,
   SUBSCRIBERS,
 } from "./measurement.ts";
+import { describeServers } from "./nats.ts";
 
 /** How long nobody looks whether all have everything, in milliseconds. */
 const LOOK_MS = 1;
 
 const encoder = new TextEncoder();
 
-/** The publisher writes and reads bytes, as that of each other system does: how the answer `ok` begins,
- * and a request up to its payload, with an ID as long as those of `msend --stdin`. */
+/**
+ * The publisher writes and reads bytes, as that of each other system does: how the answer `ok` begins,
+ * and a request up to its payload, with an ID as long as those of `msend --stdin`.
+ */
 const OK = encodeValue({ type: "ok", request: "", seq: 0, store: "" }).slice(0, 9);
 const DIGITS = 8;
 const MSEND_HEAD = encodeFrame({
@@ -44,8 +44,10 @@ const MSEND_HEAD = encodeFrame({
 }).slice(0, -PAYLOAD_BYTES);
 const DIGITS_AT = MSEND_HEAD.indexOf("#".charCodeAt(0));
 
-/** mpcomm with its own participants, which write what comes to disk; and with subscribers that keep
- * no log, as those of the brokers don't. */
+/**
+ * mpcomm with its own participants, which write what comes to disk; and with subscribers that keep
+ * no log, as those of the brokers don't.
+ */
 export function mpcomm(isReplicated = false, executable = EXECUTABLE): Contender[] {
   const { setup, acknowledged } = isReplicated
     ? describeServers(3)
@@ -159,8 +161,10 @@ async function drain(lines: AsyncIterable<string>): Promise<void> {
   for await (const _ of lines) { /* Nobody wants to know. */ }
 }
 
-/** A participant's process. Its output goes to a shell's `>/dev/null`, as that of a service does; what
- * it has is in its log. */
+/**
+ * A participant's process. Its output goes to a shell's `>/dev/null`, as that of a service does; what
+ * it has is in its log.
+ */
 class Participant implements Subscriber {
   readonly #onlooker: Onlooker;
   readonly #id: string;

@@ -1,18 +1,16 @@
 /**
  * A subscriber of mpcomm that keeps no log, as those of the brokers don't: it speaks the documented
  * protocol, and acknowledges what it has seen.
- *
- * @module
  */
 
 import { encodeFrame } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
+import { readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import {
   decodeCoordinatorReply,
   decodeDeliveryMessage,
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
-import { decodeValue } from "../../../src/codec/msgpack.ts";
-import { readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { ByteStream, lost } from "./byte_stream.ts";
 import { bodies, frames } from "./frames.ts";
 import { isPayload } from "./measurement.ts";

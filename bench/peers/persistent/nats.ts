@@ -1,11 +1,8 @@
-/**
- * NATS JetStream: a stream in a file, a durable push consumer a subscriber.
- *
- * @module
- */
+/** NATS JetStream: a stream in a file, a durable push consumer a subscriber. */
 
 import { pause, waitAtMost } from "../../../src/os/pause.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../../tests/persistent/nats_cluster.ts";
+import { startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
 import {
   type Contender,
@@ -14,7 +11,6 @@ import {
   payloadOf,
   type Publisher,
 } from "./measurement.ts";
-import { startService } from "./broker.ts";
 import type { Feed, FeedOptions } from "./subscriber.ts";
 
 /** How to get it. */
@@ -26,9 +22,11 @@ const LF = 10;
 /** A subscriber acknowledges once for so many messages: `ack_policy` all. */
 const ACK_EVERY = 100;
 
-/** JetStream on so many servers; with `sync_interval` always where the server knows that, which it does
+/**
+ * JetStream on so many servers; with `sync_interval` always where the server knows that, which it does
  * from 2.10 on. Before that it acknowledges what is in the page cache, and flushes it every two
- * minutes. */
+ * minutes.
+ */
 export function nats(size: number): Contender {
   return {
     system: "NATS JetStream",
@@ -66,8 +64,10 @@ interface Delivery {
   readonly length: number;
 }
 
-/** A connection that answers pings, and hands on messages. `onChunk` is called after those of one
- * read. */
+/**
+ * A connection that answers pings, and hands on messages. `onChunk` is called after those of one
+ * read.
+ */
 async function open(
   port: number,
   onDelivery: (bytes: Uint8Array, delivery: Delivery) => void,

@@ -3,10 +3,9 @@
  *
  * Consumer groups would keep the positions in Redis, at the cost of an acknowledgement on disk each;
  * so this is the faster way, and the one that is closest to a log at the subscriber.
- *
- * @module
  */
 
+import { startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
 import {
   type Contender,
@@ -16,7 +15,6 @@ import {
   type Publisher,
   untilListening,
 } from "./measurement.ts";
-import { startService } from "./broker.ts";
 import type { Feed, FeedOptions } from "./subscriber.ts";
 
 /** How to get it. */
@@ -116,8 +114,10 @@ interface Entries {
   readonly payloads: readonly { readonly from: number; readonly length: number }[];
 }
 
-/** Reads an answer to XREAD of one stream: *1 *2 $1 s *N and N times *2 $ID *2 $1 d $100 PAYLOAD.
- * Null if it is not whole yet. */
+/**
+ * Reads an answer to XREAD of one stream: *1 *2 $1 s *N and N times *2 $ID *2 $1 d $100 PAYLOAD.
+ * Null if it is not whole yet.
+ */
 function parseEntries(bytes: Uint8Array): Entries | null {
   let at = 0;
   const line = (): string | null => {

@@ -2,8 +2,6 @@
  * One subscriber of a broker, as a process: `subscriber.ts SYSTEM PORT NAME`. It reads commands from
  * stdin, and answers each with a line: `open`, `leave`, `count N` (when it has so many messages, with
  * the time of that), `total`. It ends with its input.
- *
- * @module
  */
 
 import { linesOf } from "./lines.ts";

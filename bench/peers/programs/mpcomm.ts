@@ -1,13 +1,11 @@
 /**
  * Three `mpcomm member` processes on one machine, of which one serves a Python program that
  * multicasts and measures.
- *
- * @module
  */
 
 import { fileURLToPath } from "node:url";
-import { selfCommand } from "../../../src/os/self_command.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import { selfCommand } from "../../../src/os/self_command.ts";
 import type { Launcher } from "../launcher.ts";
 
 /** The members' names. */
@@ -15,8 +13,10 @@ export const MEMBERS = ["a", "b", "c"] as const;
 
 const PROGRAM = fileURLToPath(new URL("pipes.py", import.meta.url));
 
-/** What the program prints: microseconds from a multicast to its own delivery, and messages of 100
- * bytes a second. */
+/**
+ * What the program prints: microseconds from a multicast to its own delivery, and messages of 100
+ * bytes a second.
+ */
 export interface Report {
   readonly p50: number;
   readonly p99: number;

@@ -1,8 +1,4 @@
-/**
- * What is done with each system, in the same way.
- *
- * @module
- */
+/** What is done with each system, in the same way. */
 
 import type { Millis } from "../../../src/base/process.ts";
 import { median } from "../measurement.ts";

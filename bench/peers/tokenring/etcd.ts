@@ -1,8 +1,6 @@
 /**
  * etcd's locks: by its HTTP gateway on kept connections, with a lease that is kept alive; and
  * `etcdctl lock`, where a process is what is measured.
- *
- * @module
  */
 
 import type { Millis } from "../../../src/base/process.ts";

@@ -1,16 +1,14 @@
-/**
- * What is measured of a lock, of whichever system: five clients on one machine.
- *
- * @module
- */
+/** What is measured of a lock, of whichever system: five clients on one machine. */
 
 import type { Millis } from "../../../src/base/process.ts";
 
 /** So many clients; of mpcomm, each is a node. */
 export const CLIENTS = 5;
 
-/** A token goes round for so long before its hops are counted: by then all code is compiled, which
- * takes 20,000 hops of each process. */
+/**
+ * A token goes round for so long before its hops are counted: by then all code is compiled, which
+ * takes 20,000 hops of each process.
+ */
 export const WARM_UP_MS: Millis = 5000;
 
 /** How long things last, and how often they are done. */
@@ -36,8 +34,10 @@ export interface Result {
   readonly grantP99Ms: number;
   /** Grants a second, all clients asking again as soon as they have let go. */
   readonly sectionsPerSecond: number;
-  /** From kill -9 of the holder to the next grant, in milliseconds: as the system comes, and with a
-   * short lease. */
+  /**
+   * From kill -9 of the holder to the next grant, in milliseconds: as the system comes, and with a
+   * short lease.
+   */
   readonly takeoverMs: number;
   readonly shortTakeoverMs: number;
   /** A command under the lock, from the start of its process to its end, in milliseconds. */

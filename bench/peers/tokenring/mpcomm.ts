@@ -1,12 +1,10 @@
 /**
  * mpcomm as its users run it: five nodes, each a process of its own, told what to do by lines on their
  * stdin.
- *
- * @module
  */
 
-import { type SelfCommand, selfCommand } from "../../../src/os/self_command.ts";
 import type { Millis } from "../../../src/base/process.ts";
+import { type SelfCommand, selfCommand } from "../../../src/os/self_command.ts";
 import type { Launcher } from "../launcher.ts";
 import {
   type Client,

@@ -1,8 +1,6 @@
 /**
  * The least that a ring can be: processes that pass a number on, over kept TCP connections. It has no
  * acknowledgements, no epochs and no lock, and loses its token with the first process.
- *
- * @module
  */
 
 import { connect, createServer } from "node:net";

@@ -1,8 +1,4 @@
-/**
- * `mpcomm completion`: shell completions for this program's commands and options.
- *
- * @module
- */
+/** `mpcomm completion`: shell completions for this program's commands and options. */
 
 import { bash, fish, type ShellCompletion, zsh } from "@optique/core/completion";
 import { merge, object, or } from "@optique/core/constructs";
@@ -11,11 +7,11 @@ import { type InferValue, type Parser, suggest, type Suggestion } from "@optique
 import { argument, command as subcommand, option } from "@optique/core/primitives";
 import { text } from "@optique/core/message";
 import type { Command, CommandEntry, CommandTable } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { outputOptions } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
-import { TOPICS } from "./topics.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
+import { TOPICS } from "./topics.ts";
 
 const SHELLS: ReadonlyMap<string, ShellCompletion> = new Map([
   ["bash", bash],

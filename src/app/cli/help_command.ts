@@ -3,13 +3,13 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import type { Command, CommandTable } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { type HelpLayout, printHelp } from "../../cli/help_page.ts";
 import { maybeArgument, outputOptions } from "../../cli/options.ts";
 import { didYouMean } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
-import { findTopic, TOPICS } from "./topics.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
 import { anyText } from "../../cli/values/value_parser.ts";
-import { type HelpLayout, printHelp } from "../../cli/help_page.ts";
+import { findTopic, TOPICS } from "./topics.ts";
 
 const parser = merge(
   object("Arguments", {

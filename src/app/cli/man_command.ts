@@ -1,13 +1,9 @@
-/**
- * `mpcomm man`: the man page.
- *
- * @module
- */
+/** `mpcomm man`: the man page. */
 
 import type { Command } from "../../cli/command.ts";
-import { manPage } from "./man_page.ts";
 import { type OutputOptions, outputOptions } from "../../cli/options.ts";
 import { COMMIT_DAY, VERSION } from "../../cli/version.ts";
+import { manPage } from "./man_page.ts";
 
 const parser = outputOptions;
 

@@ -1,17 +1,16 @@
-/**
- * The man page, generated from the same data as the help.
- *
- * @module
- */
+/** The man page, generated from the same data as the help. */
 
-import { SECRET_VARIABLE } from "../../cli/secret_option.ts";
 import type { DocEntry, DocSection } from "@optique/core/doc";
 import { formatMessage } from "@optique/core/message";
 import { getDocPage } from "@optique/core/parser";
 import { formatUsageTerm } from "@optique/core/usage";
 import type { Command, CommandTable, Examples } from "../../cli/command.ts";
 import { EXIT_CODES } from "../../cli/exit_codes.ts";
+import { SECRET_VARIABLE } from "../../cli/secret_option.ts";
 import type { Block, Item } from "../../cli/topics/topic.ts";
+import { CERTIFICATE_VARIABLES } from "../../os/runtime_variables.ts";
+import { DATA_VARIABLE } from "../../tester/protocol/messages.ts";
+import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_entry.ts";
 import {
   bold,
   escapeRoff,
@@ -26,9 +25,6 @@ import {
   verbatim,
 } from "./roff.ts";
 import { relatedTopics, type TopicEntry, TOPICS } from "./topics.ts";
-import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_entry.ts";
-import { DATA_VARIABLE } from "../../tester/protocol/messages.ts";
-import { CERTIFICATE_VARIABLES } from "../../os/runtime_variables.ts";
 
 /** A wider term gets a line to itself. */
 const TERM_COLUMNS_MAX = 19;

@@ -215,8 +215,10 @@ function subcommandNames(table: CommandTable, name: string): string[] {
     .map((other) => other.slice(name.length + 1));
 }
 
-/** Whether `--help` is anywhere before `--`. It takes precedence over everything else, valid or
- * not. */
+/**
+ * Whether `--help` is anywhere before `--`. It takes precedence over everything else, valid or
+ * not.
+ */
 function asksForHelp(args: readonly string[]): boolean {
   return ownArgs(args).some((arg) => HELP.includes(arg));
 }

@@ -5,8 +5,8 @@ import { text } from "@optique/core/message";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
 import { maybe, outputOptions } from "../../cli/options.ts";
-import { directory, file } from "../../cli/values/path.ts";
 import { order } from "../../cli/values/order.ts";
+import { directory, file } from "../../cli/values/path.ts";
 import type { ReportOptions } from "./run_report.ts";
 
 const parser = merge(

@@ -21,8 +21,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': "\\(dq",
 };
 
-/** Escapes text within a line. Characters outside ASCII are written as numbers, which don't depend
- * on the page's encoding. */
+/**
+ * Escapes text within a line. Characters outside ASCII are written as numbers, which don't depend
+ * on the page's encoding.
+ */
 export function escapeRoff(text: string): string {
   return [...text].map((character) => {
     if (character >= " " && character <= "~") return ESCAPES[character] ?? character;
@@ -55,8 +57,10 @@ export function synopsis(text: string): string {
   }).join("");
 }
 
-/** Joins the parts of a page. A title starts a paragraph anyway, and formatters complain about a
- * redundant request after it. */
+/**
+ * Joins the parts of a page. A title starts a paragraph anyway, and formatters complain about a
+ * redundant request after it.
+ */
 export function joinParts(parts: readonly string[]): string {
   const isTitle = (part: string | undefined) => /^\.S[HS] /.test(part ?? "");
   return parts.map((part, index) => isTitle(parts[index - 1]) ? part.replace(/^\.PP\n/, "") : part)

@@ -2,9 +2,13 @@
  * Runs `mpcomm report`: reads and checks the logs, then writes the HTML report and the ShiViz file.
  */
 
-import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { formatInteger } from "../../base/plural.ts";
+import type { Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { fileReason, overwrite } from "../../os/files.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { loggedReport } from "../../compare/cli/logged_report.ts";
+import { protectLogs, resolvePath } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
   checkLoggedRun,
@@ -13,15 +17,11 @@ import {
   reportSkipped,
   reportUncheckable,
 } from "../../multicast/cli/run_verdicts.ts";
-import { loggedReport } from "../../compare/cli/logged_report.ts";
-import { protectLogs, resolvePath } from "../../multicast/cli/protect_logs.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
 import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
-import { runTitle } from "../../report/run_event.ts";
+import { fileReason, overwrite } from "../../os/files.ts";
 import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import { formatInteger } from "../../base/plural.ts";
-import type { Order } from "../../base/process.ts";
+import { runTitle } from "../../report/run_event.ts";
 
 const SHIVIZ_FILE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
 

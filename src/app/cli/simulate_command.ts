@@ -1,12 +1,8 @@
-/**
- * `mpcomm simulate`: the parent of all simulation commands.
- *
- * @module
- */
+/** `mpcomm simulate`: the parent of all simulation commands. */
 
 import type { Command } from "../../cli/command.ts";
-import { type OutputOptions, outputOptions } from "../../cli/options.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import { type OutputOptions, outputOptions } from "../../cli/options.ts";
 
 const parser = outputOptions;
 

@@ -8,8 +8,8 @@ import {
   pageWidth,
   seeAlso,
 } from "../../cli/help_page.ts";
-import type { Block, Item, Topic } from "../../cli/topics/topic.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
+import type { Block, Item, Topic } from "../../cli/topics/topic.ts";
 
 const INDENT = 2;
 /** A longer term gets its own line, with its text below. */

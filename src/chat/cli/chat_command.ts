@@ -1,8 +1,4 @@
-/**
- * `mpcomm chat`: a totally ordered chat between people.
- *
- * @module
- */
+/** `mpcomm chat`: a totally ordered chat between people. */
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -10,12 +6,12 @@ import type { Command } from "../../cli/command.ts";
 import { maybe, outputOptions, required, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
-import { wholeNumber } from "../../cli/values/numbers.ts";
-import { name } from "../../cli/values/keywords.ts";
-import { rate } from "../../cli/values/quantities.ts";
-import { linkOption } from "../../cli/values/link.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { name } from "../../cli/values/keywords.ts";
+import { linkOption } from "../../cli/values/link.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
+import { rate } from "../../cli/values/quantities.ts";
 import type { ChatOptions } from "./run_chat.ts";
 
 const fileGroupOptions = object("A group from a file", {

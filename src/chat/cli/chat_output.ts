@@ -1,11 +1,11 @@
 /** Prints chat events to a terminal, to a pipe, or as JSON. */
 
+import { formatAddress } from "../../base/address.ts";
+import { type PathLimit, roundPath } from "../../base/path_state.ts";
 import { nameList, printable } from "../../cli/quote.ts";
 import type { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
 import { formatRate } from "../../cli/values/quantities.ts";
-import { formatAddress } from "../../base/address.ts";
-import { type PathLimit, roundPath } from "../../base/path_state.ts";
 import type { FormerMember, Presence } from "../../multicast/host/named_group_host.ts";
 import type { ChatEvent } from "../host/chat_host.ts";
 

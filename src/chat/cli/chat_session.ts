@@ -1,8 +1,8 @@
 /** A user's chat session: runs commands and multicasts text. */
 
-import type { ChatEvent, ChatHost } from "../host/chat_host.ts";
-import { pause } from "../../os/pause.ts";
 import type { ChatGenerator } from "../../cli/random_lines.ts";
+import { pause } from "../../os/pause.ts";
+import type { ChatEvent, ChatHost } from "../host/chat_host.ts";
 import { CHAT_COMMANDS, parseChatInput } from "./chat_input.ts";
 import type { ChatOutput } from "./chat_output.ts";
 

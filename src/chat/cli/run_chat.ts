@@ -1,27 +1,27 @@
 /** Runs `mpcomm chat`. */
 
-import type { OutputOptions } from "../../cli/options.ts";
-import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
-import { serve, type ServiceOptions } from "../../cli/service.ts";
-import { ChatGenerator } from "../../cli/random_lines.ts";
-import { Prompt } from "../../cli/terminal/prompt.ts";
-import type { Signals } from "../../cli/signals.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import type { Address } from "../../base/address.ts";
 import { Random } from "../../base/random.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { ChatGenerator } from "../../cli/random_lines.ts";
+import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../cli/service.ts";
+import type { Signals } from "../../cli/signals.ts";
+import { Prompt } from "../../cli/terminal/prompt.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
+import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
   listedGroup,
   registeredGroup,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { type ChatEvent, ChatHost } from "../host/chat_host.ts";
-import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import { ChatOutput } from "./chat_output.ts";
 import { ChatSession } from "./chat_session.ts";
-import { describeMalformed, hintIfAlone } from "../../cli/warnings.ts";
 
 interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly name: string;

@@ -1,18 +1,14 @@
-/**
- * A chat member on a real socket and a real clock.
- *
- * @module
- */
+/** A chat member on a real socket and a real clock. */
 
 import type { Address } from "../../base/address.ts";
-import { ChatGroup } from "../protocol/chat_group.ts";
-import type { ChatNews } from "../protocol/chat_messages.ts";
 import {
   hashNames,
   NamedGroupHost,
   type NamedGroupHostOptions,
 } from "../../multicast/host/named_group_host.ts";
 import type { Contact, Presence } from "../../multicast/protocol/discovery/named_group_events.ts";
+import { ChatGroup } from "../protocol/chat_group.ts";
+import type { ChatNews } from "../protocol/chat_messages.ts";
 import { chatCodec } from "../wire/chat_messages.ts";
 import {
   decodeOldGreeting,

@@ -3,11 +3,11 @@
 import type { Millis } from "../../base/process.ts";
 import type { Application, RestoreResult } from "../../multicast/protocol/discovery/application.ts";
 import { NamedGroup } from "../../multicast/protocol/discovery/named_group.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../../multicast/protocol/discovery/named_group_options.ts";
-import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ChatCodec, ChatNews } from "./chat_messages.ts";
 import { toLineEvent, Transcript } from "./transcript.ts";

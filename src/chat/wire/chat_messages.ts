@@ -4,11 +4,11 @@
  * They are rare, so unlike frames they use the msgpack library.
  */
 
-import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
-import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { table, Tuple } from "../../codec/tuples.ts";
 import { type Check, integer, inUtf8, invalidField, text } from "../../codec/validation.ts";
+import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
+import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
 
 /** The longest line, in bytes of UTF-8. */
 export const MAX_LINE_BYTES = 65_536;

@@ -23,8 +23,6 @@
  * A schema only declares the fields (`file_schema.ts`). `rows.ts` splits lines, `comments.ts`
  * separates comments from data, `table.ts` parses lists, `settings.ts` parses settings, and
  * `json.ts` parses both from JSON.
- *
- * @module
  */
 
 import type { Warn } from "./comments.ts";

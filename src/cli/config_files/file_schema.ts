@@ -13,8 +13,6 @@
  * const ada = kind.entry({ line: 1, text: "36;ada", fields }, "people.csv");
  * console.assert(ada.get("name") === "ada" && ada.get("age") === "36");
  * ```
- *
- * @module
  */
 
 import { quote } from "../quote.ts";

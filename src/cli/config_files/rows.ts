@@ -12,8 +12,6 @@
  * `#` may start a comment at the start of a line, after whitespace or after a separator;
  * `comments.ts` decides whether it does in a table. Quotes may be straight or curly, and quoted
  * text may contain whitespace, separators and `#`.
- *
- * @module
  */
 
 /** A non-empty line. */

@@ -1,7 +1,7 @@
 /** An output queue, so that a slow reader never blocks the program. */
 
-import { waitAtMost } from "../../os/pause.ts";
 import type { Millis } from "../../base/process.ts";
+import { waitAtMost } from "../../os/pause.ts";
 import type { ByteSink } from "./write_fully.ts";
 
 /**

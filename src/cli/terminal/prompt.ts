@@ -3,13 +3,13 @@
  * script on stdin.
  */
 
-import { isInBackground, LAB_VARIABLE } from "./standard_input.ts";
-import { LineEditor } from "./line_editor.ts";
-import { printable } from "../quote.ts";
-import type { SessionOutput } from "./session_output.ts";
-import { catchSignals, type Signals } from "../signals.ts";
-import type { Terminal } from "./terminal.ts";
 import { UsageError } from "../exit_codes.ts";
+import { printable } from "../quote.ts";
+import { catchSignals, type Signals } from "../signals.ts";
+import { LineEditor } from "./line_editor.ts";
+import type { SessionOutput } from "./session_output.ts";
+import { isInBackground, LAB_VARIABLE } from "./standard_input.ts";
+import type { Terminal } from "./terminal.ts";
 
 export interface PromptOptions {
   /** The node's output. Its name is used as the prompt. */

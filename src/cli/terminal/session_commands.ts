@@ -4,9 +4,9 @@
  */
 
 import { findSimilar } from "@optique/core/suggestion";
+import { UsageError } from "../exit_codes.ts";
 import { quote } from "../quote.ts";
 import type { SessionOutput } from "./session_output.ts";
-import { UsageError } from "../exit_codes.ts";
 
 export interface SessionCommand<Session> {
   /** The arguments as the help shows them; absent if the command takes none. */

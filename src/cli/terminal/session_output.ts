@@ -1,8 +1,8 @@
 /** The output of an interactive session: a reply to each command, and notices. */
 
 import { LineBuffer } from "../../os/line_buffer.ts";
-import { NameColors } from "./name_colors.ts";
 import { printable } from "../quote.ts";
+import { NameColors } from "./name_colors.ts";
 import type { Terminal } from "./terminal.ts";
 import { wrapWords } from "./text_layout.ts";
 

@@ -5,8 +5,8 @@
  * lab forwards Enter and Ctrl-C through that pipe, since signals don't reach other machines.
  */
 
-import { isInBackground as isOneInBackground, listProcesses } from "../../os/process_table.ts";
 import { ownVariable } from "../../os/environment.ts";
+import { isInBackground as isOneInBackground, listProcesses } from "../../os/process_table.ts";
 
 /** A lab sets this variable for its processes. */
 export const LAB_VARIABLE = "MPCOMM_LAB";

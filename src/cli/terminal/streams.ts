@@ -1,8 +1,4 @@
-/**
- * The standard streams of a process.
- *
- * @module
- */
+/** The standard streams of a process. */
 
 import type { ByteSource } from "./line_reader.ts";
 import type { ByteSink } from "./write_fully.ts";

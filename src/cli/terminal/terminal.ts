@@ -13,16 +13,14 @@
  *
  * So `--quiet` keeps only results and errors, and `--json` keeps stdout for JSON alone. With
  * `--log-format json`, each text on stderr is a record for log collectors, and there is no progress.
- *
- * @module
  */
 
 import { styleText } from "node:util";
-import { relayedStreams } from "../lab_relay.ts";
-import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
-import { oneLine, redactLogins } from "../quote.ts";
-import { Output } from "./output.ts";
 import type { Millis } from "../../base/process.ts";
+import { relayedStreams } from "../lab_relay.ts";
+import { oneLine, redactLogins } from "../quote.ts";
+import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
+import { Output } from "./output.ts";
 import { type MaybeTerminal, OWN_STREAMS, type Streams, WIDTH_DEFAULT } from "./streams.ts";
 import type { ByteSink } from "./write_fully.ts";
 

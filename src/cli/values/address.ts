@@ -9,8 +9,6 @@
  * console.assert(address.host === "::1" && address.port === 5678);
  * console.assert(formatAddress(address) === "[::1]:5678");
  * ```
- *
- * @module
  */
 
 import type { ValueParser } from "@optique/core/valueparser";

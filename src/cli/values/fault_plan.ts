@@ -4,7 +4,6 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
 import type {
   FaultPlan,
   PlannedCut,
@@ -12,6 +11,7 @@ import type {
   PlannedMoment,
 } from "../../base/fault_plan.ts";
 import type { ProcessId } from "../../base/process.ts";
+import { formatDuration, parseDuration, parseDurationRange } from "../../os/parse_quantity.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 

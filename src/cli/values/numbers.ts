@@ -2,8 +2,8 @@
 
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
-import { parseDuration } from "../../os/parse_quantity.ts";
 import type { Millis } from "../../base/process.ts";
+import { parseDuration } from "../../os/parse_quantity.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 

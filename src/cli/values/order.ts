@@ -3,8 +3,8 @@
 import type { ValueParser } from "@optique/core/valueparser";
 import { type Order, ORDERS } from "../../base/process.ts";
 import { quote } from "../quote.ts";
-import { valueParser } from "./value_parser.ts";
 import { completeList, parseDistinct, parseKeyword } from "./keywords.ts";
+import { valueParser } from "./value_parser.ts";
 
 function parseOrderName(text: string): Order {
   if (text === "") throw new SyntaxError(`An order is empty: use ${ORDERS.join(", ")}`);

@@ -1,6 +1,7 @@
 /** Parsers for quantities: durations, byte sizes, percentages and rates. */
 
 import type { ValueParser } from "@optique/core/valueparser";
+import type { Millis } from "../../base/process.ts";
 import {
   type DurationRange,
   formatDuration,
@@ -9,10 +10,9 @@ import {
   parseDurationRange,
   parsePercentage,
 } from "../../os/parse_quantity.ts";
-import type { Millis } from "../../base/process.ts";
 import { quote } from "../quote.ts";
-import { valueParser } from "./value_parser.ts";
 import type { Bounds } from "./numbers.ts";
+import { valueParser } from "./value_parser.ts";
 
 const OFF = "off";
 

@@ -1,10 +1,10 @@
 /** Parsers for topology and region names. */
 
 import type { ValueParser } from "@optique/core/valueparser";
+import { AWS_2020, BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
 import { quote } from "../quote.ts";
 import { completePath, parsePath } from "./path.ts";
 import { valueParser } from "./value_parser.ts";
-import { AWS_2020, BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
 
 /** A value parser for the name of a built-in topology or a topology file. */
 export function topology(): ValueParser<"sync", string> {

@@ -10,8 +10,6 @@
  * console.assert(open(key, 7, new Uint8Array([1, 2]), sealed)?.[0] === 3);
  * console.assert(open(key, 8, new Uint8Array([1, 2]), sealed) === null);
  * ```
- *
- * @module
  */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";

@@ -15,16 +15,14 @@
  *
  * Outgoing datagrams are queued during the handshake. A restarted process has a new session, and
  * sends an `ask` when it hears from a session that it doesn't know.
- *
- * @module
  */
 
 import { hkdfSync } from "node:crypto";
 import type { Millis } from "../../base/process.ts";
 import { ByteBlocks } from "../byte_blocks.ts";
 import type { Refusal } from "../refusals.ts";
-import { SEALED_MARKER } from "./envelope.ts";
 import { KEY_BYTES, open, sealInto, TAG_BYTES } from "./aead.ts";
+import { SEALED_MARKER } from "./envelope.ts";
 import { ReplayWindow } from "./replay_window.ts";
 
 /** The length of a session ID. */

@@ -12,8 +12,6 @@
  * const keys = initiator.finish(answer.message)!;
  * console.assert(keys.sending.join() === answer.keys.receiving.join());
  * ```
- *
- * @module
  */
 
 import { Buffer } from "node:buffer";

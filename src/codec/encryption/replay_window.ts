@@ -10,8 +10,6 @@
  * console.assert(window.accept(12) && window.accept(11));
  * console.assert(!window.accept(12)); // a replay
  * ```
- *
- * @module
  */
 
 /**

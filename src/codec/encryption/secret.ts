@@ -7,8 +7,6 @@
  * const secret = new Uint8Array(32).fill(7);
  * console.assert(String(parseSecret(`# group 3\n${formatSecret(secret)}\n`)) === String(secret));
  * ```
- *
- * @module
  */
 
 import { hkdfSync, scryptSync } from "node:crypto";

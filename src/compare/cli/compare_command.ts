@@ -1,11 +1,11 @@
 /** `mpcomm compare`: the comparison server, which also checks existing logs. */
 
-import { formatOrderList } from "../../cli/values/order.ts";
 import { MAX_LOGGED_PROCESSES } from "../../base/process.ts";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { type CompareOptions, compareOptions } from "./compare_options.ts";
+import { formatOrderList } from "../../cli/values/order.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
+import { type CompareOptions, compareOptions } from "./compare_options.ts";
 import { checkLive, checkLog, checkSenders } from "./experiment_options.ts";
 
 export const command: Command<CompareOptions> = {

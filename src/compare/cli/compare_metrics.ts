@@ -1,6 +1,4 @@
-/**
- * The metrics of `mpcomm compare`.
- */
+/** The metrics of `mpcomm compare`. */
 
 import { gauge, labeled, type Metrics } from "../../os/metrics.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The options of `mpcomm compare`.
- *
- * @module
- */
+/** The options of `mpcomm compare`. */
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -11,13 +7,13 @@ import { ORDERS } from "../../base/process.ts";
 import { defaulted, maybe, outputOptions, required } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
 import { serviceOption } from "../../cli/service.ts";
-import { wholeNumber } from "../../cli/values/numbers.ts";
-import { keywordList, names } from "../../cli/values/keywords.ts";
 import { connectAddress } from "../../cli/values/address.ts";
-import { directory, file } from "../../cli/values/path.ts";
+import { keywordList, names } from "../../cli/values/keywords.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
 import { orderList } from "../../cli/values/order.ts";
-import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
+import { directory, file } from "../../cli/values/path.ts";
 import { faultOptions } from "../../multicast/cli/fault_options.ts";
+import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { experimentOptions, liveOptions, messageCount } from "./experiment_options.ts";
 
 const runOptions = object("Start a run", {

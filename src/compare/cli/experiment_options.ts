@@ -1,13 +1,13 @@
 /** The options that `compare` and `lab` share: the workload of a run, and its live page. */
 
-import { defaulted, maybe, toggle } from "../../cli/options.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import { defaulted, maybe, toggle } from "../../cli/options.ts";
 import { listenAddress } from "../../cli/values/address.ts";
+import { word } from "../../cli/values/keywords.ts";
 import { wholeNumber } from "../../cli/values/numbers.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import { byteSize, duration, interval } from "../../cli/values/quantities.ts";
-import { word } from "../../cli/values/keywords.ts";
-import { type Address, formatAddress } from "../../base/address.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { optionArgs } from "../../os/shell_quote.ts";
 

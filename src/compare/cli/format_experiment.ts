@@ -1,11 +1,11 @@
 /** Formats the options of an experiment as command-line arguments and as facts for a report. */
 
-import { formatDuration } from "../../os/parse_quantity.ts";
-import type { CompareRunOptions } from "./compare_options.ts";
-import { formatInterval } from "../../cli/values/quantities.ts";
 import { formatOrderList } from "../../cli/values/order.ts";
-import { optionArgs } from "../../os/shell_quote.ts";
+import { formatInterval } from "../../cli/values/quantities.ts";
 import { type FaultOptions, formatFaultOptions } from "../../multicast/cli/fault_options.ts";
+import { formatDuration } from "../../os/parse_quantity.ts";
+import { optionArgs } from "../../os/shell_quote.ts";
+import type { CompareRunOptions } from "./compare_options.ts";
 
 /**
  * The options of a run that `compare` and `lab` share, with the numbers of processes and messages

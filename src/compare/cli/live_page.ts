@@ -1,12 +1,13 @@
 /** Publishes a running experiment to the live page. */
 
-import { isInBackground, labEnter } from "../../cli/terminal/standard_input.ts";
+import { isLoopback } from "../../base/address.ts";
 import { isRelayed, sendToLab } from "../../cli/lab_relay.ts";
 import { untilAborted } from "../../cli/signals.ts";
+import { isInBackground, labEnter } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { htmlLive, htmlReport } from "../../report/html_report.ts";
-import { isLoopback } from "../../base/address.ts";
+import { printViewerHint, warnIfExposed } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { htmlLive, htmlReport } from "../../report/html_report.ts";
 import type { LiveMember, LiveMessage } from "../../report/live_message.ts";
 import type { ReportData } from "../../report/report_data.ts";
 import type { RunEvent } from "../../report/run_event.ts";
@@ -14,7 +15,6 @@ import type { RunProgress } from "../host/comparison.ts";
 import { LiveServer } from "../host/live_server.ts";
 import type { RunViewer, SeenEvents } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
-import { printViewerHint, warnIfExposed } from "../../cli/warnings.ts";
 
 /** The maximum number of events per run on the live page. The report has more. */
 const MAX_EVENTS = 20_000;
@@ -213,8 +213,10 @@ export class LivePage {
     await untilAborted(stop);
   }
 
-  /** Closes the page once all viewers have everything; sooner if the user has already pressed
-   * Ctrl-C. */
+  /**
+   * Closes the page once all viewers have everything; sooner if the user has already pressed
+   * Ctrl-C.
+   */
   async close(stop: AbortSignal): Promise<void> {
     this.#end();
     await this.#server.close(stop.aborted ? STOPPED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);

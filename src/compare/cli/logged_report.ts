@@ -2,14 +2,14 @@
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD } from "../../cli/version.ts";
-import type { OrderReport, Provenance, ReportData } from "../../report/report_data.ts";
-import type { RunEvent } from "../../report/run_event.ts";
 import { mostMulticast } from "../../multicast/checkers/measures.ts";
+import { multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
+import { type CheckedLog, isUnusable, loggedEvent } from "../../multicast/cli/run_verdicts.ts";
 import { readTrace, type RunNotes, TRACE_FILE } from "../../multicast/host/log_directory.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
-import { type CheckedLog, isUnusable, loggedEvent } from "../../multicast/cli/run_verdicts.ts";
-import { multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
 import { commandLine, optionArgs } from "../../os/shell_quote.ts";
+import type { OrderReport, Provenance, ReportData } from "../../report/report_data.ts";
+import type { RunEvent } from "../../report/run_event.ts";
 
 /** The log folder, its order, and the path of the report. */
 export interface LogSource {

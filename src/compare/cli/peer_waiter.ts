@@ -1,16 +1,12 @@
-/**
- * Waits until the processes of a run have registered.
- *
- * @module
- */
+/** Waits until the processes of a run have registered. */
 
-import { nameList } from "../../cli/quote.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { pause } from "../../os/pause.ts";
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { nameList } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { listMembers, type Member } from "../../manager/host/manager_client.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { pause } from "../../os/pause.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 
 /** The polling interval while processes are missing. */

@@ -1,8 +1,4 @@
-/**
- * The progress of a run, on one line.
- *
- * @module
- */
+/** The progress of a run, on one line. */
 
 import type { RunProgress } from "../host/comparison.ts";
 

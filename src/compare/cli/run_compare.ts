@@ -3,45 +3,45 @@
  * Without `--messages`, it prompts for one round after another.
  */
 
-import { createAuthenticator } from "../../cli/secret_option.ts";
-import { serve } from "../../cli/service.ts";
+import { NO_PLAN } from "../../base/fault_plan.ts";
+import type { Order } from "../../base/process.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, UsageError } from "../../cli/exit_codes.ts";
 import { isRelayed } from "../../cli/lab_relay.ts";
-import { checkOutputFile } from "../../report/cli/write_report.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
+import { serve } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
 import { describeMalformed, warnAboutLoopbackMembers } from "../../cli/warnings.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { NO_PLAN } from "../../base/fault_plan.ts";
-import type { Order } from "../../base/process.ts";
-import type { RunEvent } from "../../report/run_event.ts";
-import { describeSize } from "../../report/model/formats.ts";
-import { formatRuns } from "../../report/run_table.ts";
-import { checkRun, firstBroken, promised } from "../../multicast/checkers/check_run.ts";
-import { checkDigests } from "../../multicast/checkers/check_digests.ts";
-import { type ComparedRun, Comparison, type RunProgress } from "../host/comparison.ts";
-import { findOutdated } from "../host/group_run.ts";
 import { listMembers } from "../../manager/host/manager_client.ts";
-import { summarizeRuns } from "../../multicast/report/run_summary.ts";
-import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
-import type { CompareRunOptions } from "./compare_options.ts";
-import { MESSAGE_COUNT_RANGE } from "./experiment_options.ts";
+import { checkDigests } from "../../multicast/checkers/check_digests.ts";
+import { checkRun, firstBroken, promised } from "../../multicast/checkers/check_run.ts";
 import { checkPlanFits, firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
-import { PeerWaiter } from "./peer_waiter.ts";
-import { RunEventPrinter } from "./run_event_printer.ts";
+import { CUT_SHORT } from "../../multicast/cli/multicast_report.ts";
+import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
 import {
   explainVerdicts,
   runEvent,
   type RunResult,
   withCorruption,
 } from "../../multicast/cli/run_verdicts.ts";
+import { summarizeRuns } from "../../multicast/report/run_summary.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
+import { describeSize } from "../../report/model/formats.ts";
+import type { RunEvent } from "../../report/run_event.ts";
+import { formatRuns } from "../../report/run_table.ts";
+import { type ComparedRun, Comparison, type RunProgress } from "../host/comparison.ts";
+import { findOutdated } from "../host/group_run.ts";
+import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
+import type { CompareRunOptions } from "./compare_options.ts";
+import { MESSAGE_COUNT_RANGE } from "./experiment_options.ts";
 import { sendStartSignal } from "./lab_messages.ts";
 import type { LivePage } from "./live_page.ts";
-import { CUT_SHORT } from "../../multicast/cli/multicast_report.ts";
-import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
+import { PeerWaiter } from "./peer_waiter.ts";
 import { ProgressLine } from "./progress_line.ts";
+import { RunEventPrinter } from "./run_event_printer.ts";
 import { describeProblem, type OutputPaths, roundPaths, SavedRuns } from "./saved_runs.ts";
 
 /** The failure reason of an experiment that the user stopped before it had results. */

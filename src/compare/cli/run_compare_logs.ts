@@ -1,15 +1,10 @@
 /** Runs `mpcomm compare --logs`: checks existing logs. */
 
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
-import { firstBroken, promised } from "../../multicast/checkers/check_run.ts";
-import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
-import { runTitle } from "../../report/run_event.ts";
-import { formatRuns } from "../../report/run_table.ts";
-import type { Property } from "../../multicast/checkers/verdict.ts";
-import type { CompareLogsOptions } from "./compare_options.ts";
-import { protectLogs } from "../../multicast/cli/protect_logs.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import { firstBroken, promised } from "../../multicast/checkers/check_run.ts";
+import type { Property } from "../../multicast/checkers/verdict.ts";
+import { protectLogs } from "../../multicast/cli/protect_logs.ts";
 import {
   type CheckedLog,
   checkLoggedRun,
@@ -19,6 +14,11 @@ import {
   reportUncheckable,
   type RunResult,
 } from "../../multicast/cli/run_verdicts.ts";
+import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import { runTitle } from "../../report/run_event.ts";
+import { formatRuns } from "../../report/run_table.ts";
+import type { CompareLogsOptions } from "./compare_options.ts";
 
 /** Checks the logs in a folder, and returns the exit code. */
 export async function runCompareLogs(

@@ -1,9 +1,9 @@
 /** Prints the faults and view changes of a run, as text and as JSON events. */
 
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import type { Millis, ProcessId } from "../../base/process.ts";
 import type { GroupRunEvent, ViewChangeEvent } from "../host/run_events.ts";
 
 const MS_PER_S = 1000;

@@ -1,18 +1,13 @@
 /** Saves the logs and the report of an experiment. */
 
-import { makeTemporaryFolder } from "../../os/files.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
+import type { Order } from "../../base/process.ts";
 import { isRelayed, sendFolderToLab } from "../../cli/lab_relay.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD } from "../../cli/version.ts";
-import { type Address, formatAddress } from "../../base/address.ts";
-import { commandLine, optionArgs } from "../../os/shell_quote.ts";
-import type { Order } from "../../base/process.ts";
-import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
-import type { OrderReport, ReportData } from "../../report/report_data.ts";
-import type { RunEvent } from "../../report/run_event.ts";
-import type { ComparedRun } from "../host/comparison.ts";
+import { CUT_SHORT, multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
+import type { RunResult } from "../../multicast/cli/run_verdicts.ts";
 import { FACTS_FILE, type RunNotes } from "../../multicast/host/log_directory.ts";
-import type { Problem } from "../host/peer_link.ts";
 import {
   type Journal,
   type NetworkTrace,
@@ -21,10 +16,15 @@ import {
   writeRun,
 } from "../../multicast/host/run_folder.ts";
 import { reportedLinks } from "../../multicast/report/latency_report.ts";
+import { makeTemporaryFolder } from "../../os/files.ts";
+import { commandLine, optionArgs } from "../../os/shell_quote.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import type { OrderReport, ReportData } from "../../report/report_data.ts";
+import type { RunEvent } from "../../report/run_event.ts";
+import type { ComparedRun } from "../host/comparison.ts";
+import type { Problem } from "../host/peer_link.ts";
 import { type Experiment, experimentArgs, experimentFacts } from "./format_experiment.ts";
-import type { RunResult } from "../../multicast/cli/run_verdicts.ts";
 import { readLabProvenance } from "./lab_messages.ts";
-import { CUT_SHORT, multicastReport, reportRun } from "../../multicast/cli/multicast_report.ts";
 
 /** The output paths of a round. */
 export interface OutputPaths {

@@ -1,11 +1,11 @@
 /** Combines the processes' results into the outcome of a run. */
 
-import type { DigestSummary } from "../../history/delivery_digest.ts";
-import type { NetworkTrace } from "../../history/network_trace.ts";
-import type { LatencyOf, Run } from "../../history/run.ts";
 import type { RunPath } from "../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
+import type { DigestSummary } from "../../history/delivery_digest.ts";
+import type { NetworkTrace } from "../../history/network_trace.ts";
+import type { LatencyOf, Run } from "../../history/run.ts";
 import { crashedIn, faultTrace } from "../../multicast/history/fault_trace.ts";
 import type { LinkDelays } from "../../multicast/history/run_notes.ts";
 import { combinePaths } from "../../multicast/history/run_paths.ts";

@@ -5,11 +5,11 @@
  * a process that then stays silent is abandoned and reported.
  */
 
+import type { Millis } from "../../base/process.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
+import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
-import type { Millis } from "../../base/process.ts";
-import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
-import type { Member } from "../../manager/wire/manager_messages.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";
 import { type Contact, contact } from "./contact.ts";
 import { GroupRun } from "./group_run.ts";

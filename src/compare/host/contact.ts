@@ -1,9 +1,9 @@
 /** Opens control connections to the processes of a group. */
 
+import type { Member } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
-import type { Member } from "../../manager/wire/manager_messages.ts";
 
 /** A member, and either a connection to it or the connection error. */
 export interface Contact {

@@ -7,23 +7,23 @@
  * is cut short.
  */
 
-import type { TracedFault } from "../../history/network_trace.ts";
-import { pause } from "../../os/pause.ts";
-import { WallClock } from "../../os/wall_clock.ts";
 import { findBottleneck } from "../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
+import type { TracedFault } from "../../history/network_trace.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
 import { crashedIn, linksBetween } from "../../multicast/history/fault_trace.ts";
+import { FaultPlayer, isPlanned, plannedMs } from "../../multicast/host/fault_player.ts";
 import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
+import { isQuorum } from "../../multicast/protocol/views/view.ts";
 import {
   MAX_LIVE_EVENTS,
   MAX_SILENCE_MS,
   type Start,
 } from "../../multicast/wire/control_messages.ts";
-import { isQuorum } from "../../multicast/protocol/views/view.ts";
-import type { Member } from "../../manager/wire/manager_messages.ts";
+import { pause } from "../../os/pause.ts";
+import { WallClock } from "../../os/wall_clock.ts";
 import { type Contact, contact } from "./contact.ts";
-import { FaultPlayer, isPlanned, plannedMs } from "../../multicast/host/fault_player.ts";
 import { PeerLink } from "./peer_link.ts";
 import { type GroupRunEvent, ViewTracker } from "./run_events.ts";
 import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";

@@ -6,12 +6,12 @@
  * run, and each viewer uses one of a limited number of slots.
  */
 
-import type { Millis } from "../../base/process.ts";
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
-import { waitAtMost } from "../../os/pause.ts";
-import { LiveFeed, type LiveFeedOptions } from "./live_feed.ts";
+import type { Millis } from "../../base/process.ts";
 import { bind } from "../../net/bind.ts";
 import { isIP } from "../../net/resolve.ts";
+import { waitAtMost } from "../../os/pause.ts";
+import { LiveFeed, type LiveFeedOptions } from "./live_feed.ts";
 
 export interface LiveServerOptions extends LiveFeedOptions {
   /**

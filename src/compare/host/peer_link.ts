@@ -3,8 +3,10 @@
  * receives its results.
  */
 
-import { Journal, type JournalColumns } from "../../history/journal.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { ViewRecord } from "../../base/view_record.ts";
+import { Journal, type JournalColumns } from "../../history/journal.ts";
+import type { Member } from "../../manager/wire/manager_messages.ts";
 import {
   type ControlReply,
   type ControlRequest,
@@ -13,10 +15,8 @@ import {
   type Progress,
   type Start,
 } from "../../multicast/wire/control_messages.ts";
-import type { Member } from "../../manager/wire/manager_messages.ts";
-import type { ViewRecord } from "../../base/view_record.ts";
-import type { Contact } from "./contact.ts";
 import { appendChunk, appendView, type JournalLimits } from "../../peer/host/journal_transfer.ts";
+import type { Contact } from "./contact.ts";
 
 /** A process that was asked for its journal is abandoned after this much silence. */
 const FINISH_TIMEOUT_MS: Millis = 5000;

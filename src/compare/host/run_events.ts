@@ -1,7 +1,7 @@
 /** The faults and view changes of a run, as the comparison server observes them. */
 
-import type { Departure, ViewRecord } from "../../base/view_record.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Departure, ViewRecord } from "../../base/view_record.ts";
 
 export interface ViewChangeEvent {
   readonly type: "view";

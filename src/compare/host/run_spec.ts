@@ -1,10 +1,10 @@
 /** The specification of a run, and the callbacks that observe it. */
 
-import type { Authenticator } from "../../net/authenticator.ts";
 import type { FaultPlan } from "../../base/fault_plan.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Load, Progress } from "../../multicast/wire/control_messages.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
+import type { Load, Progress } from "../../multicast/wire/control_messages.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import type { RunViewer } from "./peer_link.ts";
 import type { GroupRunEvent } from "./run_events.ts";
 

@@ -2,8 +2,8 @@
 
 import { nameList, oneLine } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { affectedMembers, type CheckOutcome, type LostData } from "../host/repair/findings.ts";
 import { describeRange } from "../../persistent/protocol/messages.ts";
+import { affectedMembers, type CheckOutcome, type LostData } from "../host/repair/findings.ts";
 
 /** Prints the details, then the verdict. */
 export function reportCheck(terminal: Terminal, store: string, outcome: CheckOutcome): void {

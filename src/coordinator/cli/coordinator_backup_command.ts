@@ -9,8 +9,8 @@ import { maybe, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { connectAddresses } from "../../cli/values/address.ts";
 import { file } from "../../cli/values/path.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorBackupOptions } from "./run_copy.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", { file: argument(file(), { description: [text("The backup to write")] }) }),

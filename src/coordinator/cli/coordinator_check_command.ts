@@ -6,8 +6,8 @@ import { UsageError } from "../../cli/exit_codes.ts";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { connectAddresses } from "../../cli/values/address.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorCheckOptions } from "./run_check.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", {

@@ -1,21 +1,17 @@
-/**
- * `mpcomm coordinator`: the coordinator of a persistent multicast.
- *
- * @module
- */
+/** `mpcomm coordinator`: the coordinator of a persistent multicast. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
-import { file } from "../../cli/values/path.ts";
 import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
-import { seconds } from "../../cli/values/numbers.ts";
 import { word } from "../../cli/values/keywords.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
+import { seconds } from "../../cli/values/numbers.ts";
+import { file } from "../../cli/values/path.ts";
 import type { CoordinatorOptions } from "./run_coordinator.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", {

@@ -1,14 +1,10 @@
-/**
- * `mpcomm coordinator migrate`: copies a store from a file to JetStream, or back.
- *
- * @module
- */
+/** `mpcomm coordinator migrate`: copies a store from a file to JetStream, or back. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { outputOptions, required, toggle } from "../../cli/options.ts";
-import { storeLocation } from "./store_option.ts";
 import type { CoordinatorMigrateOptions } from "./run_copy.ts";
+import { storeLocation } from "./store_option.ts";
 
 const parser = merge(
   object("Options", {

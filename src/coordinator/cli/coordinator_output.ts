@@ -1,19 +1,19 @@
 /** The coordinator's output, as text and as JSON events. */
 
+import { formatAddress } from "../../base/address.ts";
+import { formatTable } from "../../base/table.ts";
 import { printable } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
 import { describeRefusals } from "../../cli/warnings.ts";
-import { formatAddress } from "../../base/address.ts";
-import { formatTable } from "../../base/table.ts";
 import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
+import { describeRange } from "../../persistent/protocol/messages.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
   CoordinatorStatus,
   Loss,
 } from "../host/coordinator_events.ts";
-import { describeRange } from "../../persistent/protocol/messages.ts";
 
 /** The JSON value and the text for each membership change. */
 const CHANGES = {

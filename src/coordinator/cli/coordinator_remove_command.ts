@@ -1,8 +1,4 @@
-/**
- * `mpcomm coordinator remove`: removes a member that won't come back.
- *
- * @module
- */
+/** `mpcomm coordinator remove`: removes a member that won't come back. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";

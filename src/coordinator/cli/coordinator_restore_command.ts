@@ -6,8 +6,8 @@ import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
 import { defaulted, outputOptions, toggle } from "../../cli/options.ts";
 import { file } from "../../cli/values/path.ts";
-import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorRestoreOptions } from "./run_copy.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", { file: argument(file(), { description: [text("The backup to read")] }) }),

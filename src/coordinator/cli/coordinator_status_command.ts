@@ -2,11 +2,11 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { maybe, outputOptions, required, toggle } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { connectAddresses } from "../../cli/values/address.ts";
 import { duration } from "../../cli/values/quantities.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
 import type { CoordinatorStatusOptions } from "./run_status.ts";
 
 const parser = merge(

@@ -1,10 +1,10 @@
 /** Opens the source store of a backup, restore or migration. */
 
+import type { Address } from "../../base/address.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { TransientError } from "../../os/transient_error.ts";
-import type { Address } from "../../base/address.ts";
 import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
 import type { CoordinatorStatus } from "../host/coordinator_events.ts";
 import { FileSource } from "../host/copy/file_source.ts";
@@ -15,8 +15,8 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { UnusableStoreError } from "../host/replication/nats_errors.ts";
 import { repairCommand } from "../host/sqlite/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
-import { totalTimeoutMs } from "./run_status.ts";
 import { serverError, whyInUse, withServerErrors } from "./open_replica.ts";
+import { totalTimeoutMs } from "./run_status.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
 export interface CopySource extends AsyncDisposable {

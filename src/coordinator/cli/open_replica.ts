@@ -4,11 +4,6 @@
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { externalHosts } from "../../net/own_addresses.ts";
-import { pause } from "../../os/pause.ts";
 import {
   type Address,
   advertisedAddress,
@@ -17,19 +12,24 @@ import {
   isUnspecified,
 } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { externalHosts } from "../../net/own_addresses.ts";
+import { pause } from "../../os/pause.ts";
+import type { CoordinatorConfig } from "../../persistent/cli/persistent_config.ts";
 import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_events.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
-import { JetStream } from "../host/replication/jet_stream.ts";
-import type { NatsLocation } from "../host/replication/nats_connection.ts";
-import { UnusableStoreError } from "../host/replication/nats_errors.ts";
-import { ReplicaHost } from "../host/replication/replica_host.ts";
 import {
   findAcknowledgement,
   isUncertain,
   predictAcknowledgement,
 } from "../host/replication/acknowledgement.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { UnusableStoreError } from "../host/replication/nats_errors.ts";
+import { ReplicaHost } from "../host/replication/replica_host.ts";
 import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
-import type { CoordinatorConfig } from "../../persistent/cli/persistent_config.ts";
 import { formatNatsUrl } from "./store_option.ts";
 
 /** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */

@@ -1,5 +1,6 @@
 /** Runs `mpcomm coordinator check`. */
 
+import type { Address } from "../../base/address.ts";
 import {
   EXIT_SUCCESS,
   EXIT_USAGE,
@@ -7,6 +8,8 @@ import {
   inputError,
   UsageError,
 } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { SecretOptions } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { type CopyOptions, SourceError } from "../host/copy/store_copy.ts";
@@ -23,9 +26,6 @@ import { reportCheck } from "./check_report.ts";
 import { fetchStoreLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
 import { withServerErrors } from "./open_replica.ts";
 import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import type { SecretOptions } from "../../cli/secret_option.ts";
-import type { Address } from "../../base/address.ts";
 
 /** The options of `mpcomm coordinator check`. */
 export interface CoordinatorCheckOptions extends SecretOptions, OutputOptions {

@@ -1,28 +1,40 @@
 /** Runs `mpcomm coordinator`. */
 
 import { resolve } from "node:path";
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import { quote } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
-import { isInBackground } from "../../cli/terminal/standard_input.ts";
-import { quote } from "../../cli/quote.ts";
 import { catchSignals, surviveFileSizeLimit } from "../../cli/signals.ts";
+import { isInBackground } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { formatSeconds } from "../../cli/values/numbers.ts";
+import {
+  advertisedField,
+  printReachability,
+  warnAboutMalformed,
+  warnIfExposed,
+} from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
-import { CoordinatorHost } from "../host/coordinator_host.ts";
+import {
+  type CoordinatorConfig,
+  loadCoordinatorConfig,
+} from "../../persistent/cli/persistent_config.ts";
 import { CoordinatorClient } from "../../persistent/host/coordinator_client.ts";
+import { ACKNOWLEDGEMENTS } from "../../persistent/protocol/messages.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
   CoordinatorStatus,
   RunningCoordinator,
 } from "../host/coordinator_events.ts";
+import { CoordinatorHost } from "../host/coordinator_host.ts";
 import { SqliteMessageLog } from "../host/sqlite/sqlite_message_log.ts";
 import { IN_MEMORY } from "../host/sqlite/sqlite_schema.ts";
-import { ACKNOWLEDGEMENTS } from "../../persistent/protocol/messages.ts";
-import { removeMember } from "./run_status.ts";
+import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
 import {
   describeAcknowledgement,
   reportAcknowledgement,
@@ -30,20 +42,8 @@ import {
   reportStatus,
 } from "./coordinator_output.ts";
 import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
+import { removeMember } from "./run_status.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
-import {
-  type CoordinatorConfig,
-  loadCoordinatorConfig,
-} from "../../persistent/cli/persistent_config.ts";
-import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
-import {
-  advertisedField,
-  printReachability,
-  warnAboutMalformed,
-  warnIfExposed,
-} from "../../cli/warnings.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import type { Millis } from "../../base/process.ts";
 
 /** The options of `mpcomm coordinator`. */
 export interface CoordinatorOptions

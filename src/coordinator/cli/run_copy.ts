@@ -3,17 +3,17 @@
  * and copies the source into the target.
  */
 
+import type { Address } from "../../base/address.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import type { OutputOptions } from "../../cli/options.ts";
+import type { SecretOptions } from "../../cli/secret_option.ts";
 import { catchSignals, surviveFileSizeLimit } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeRange } from "../../persistent/protocol/messages.ts";
 import { type CopyResult, SourceError, withRestore } from "../host/copy/store_copy.ts";
 import { type CopySource, openSource, openSourceOfCoordinator } from "./copy_sources.ts";
 import { type CopyTarget, openBackupTarget, openTarget } from "./copy_targets.ts";
 import { DEFAULT_STORE, parseNatsUrl } from "./store_option.ts";
-import { describeRange } from "../../persistent/protocol/messages.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import type { SecretOptions } from "../../cli/secret_option.ts";
-import type { Address } from "../../base/address.ts";
 
 /** The options of `mpcomm coordinator backup`. */
 export interface CoordinatorBackupOptions extends SecretOptions, OutputOptions {

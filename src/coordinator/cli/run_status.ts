@@ -1,16 +1,16 @@
 /** Runs `mpcomm coordinator status` and `mpcomm coordinator remove`. */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { OutputOptions } from "../../cli/options.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
 import { CoordinatorClient, newRequestId } from "../../persistent/host/coordinator_client.ts";
+import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { reportStatus } from "./coordinator_output.ts";
 import { watchStatus } from "./watch_status.ts";
-import type { OutputOptions } from "../../cli/options.ts";
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
 
 /** The options of `mpcomm coordinator status`. */
 export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {

@@ -1,10 +1,10 @@
 /** Parses the location of a store: a file, or `nats://HOST:PORT,HOST:PORT/NAME`. */
 
 import type { ValueParser } from "@optique/core/valueparser";
+import { type Address, formatAddress } from "../../base/address.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import { parseAddress } from "../../cli/values/address.ts";
 import { file } from "../../cli/values/path.ts";
-import { type Address, formatAddress } from "../../base/address.ts";
 import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts";
 

@@ -1,12 +1,12 @@
 /** Runs `mpcomm coordinator status --watch`, which polls until it is stopped. */
 
+import type { Millis } from "../../base/process.ts";
 import { oneLine } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { captureOutput, LivePanel } from "../../cli/terminal/live_panel.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
 import { pause } from "../../os/pause.ts";
-import type { Millis } from "../../base/process.ts";
 import type { CoordinatorStatus } from "../host/coordinator_events.ts";
 import { reportStatus } from "./coordinator_output.ts";
 

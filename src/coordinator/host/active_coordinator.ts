@@ -5,11 +5,11 @@
  * Each turn is one transaction: it commits, then replies, then delivers.
  */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
 import type { CoordinatorCore } from "../../persistent/protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../persistent/protocol/message_log.ts";
 import {
@@ -21,9 +21,9 @@ import {
   startsSession,
 } from "../../persistent/protocol/messages.ts";
 import type { HistoryLog, LogPosition, Timeline } from "../../persistent/protocol/store_history.ts";
-import { peekReceive, RequestConnections, type RequestHandler } from "./request_connections.ts";
 import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_events.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
+import { peekReceive, RequestConnections, type RequestHandler } from "./request_connections.ts";
 
 /** The delivery settings in production. */
 export const PUSH_OPTIONS = {

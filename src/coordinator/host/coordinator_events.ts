@@ -1,8 +1,8 @@
 /** The events and statistics that a coordinator reports. */
 
-import type { ServerCounters } from "../../net/tcp_server.ts";
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type { ServerCounters } from "../../net/tcp_server.ts";
 import type { MemberId, Request } from "../../persistent/protocol/messages.ts";
 import type { Loss } from "../../persistent/protocol/store_history.ts";
 import type {

@@ -1,13 +1,12 @@
 /** Runs a single coordinator with a SQLite store. */
 
-import type { Authenticator } from "../../net/authenticator.ts";
-import type { TcpServer } from "../../net/tcp_server.ts";
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { TcpServer } from "../../net/tcp_server.ts";
 import { Coordinator } from "../../persistent/protocol/coordinator.ts";
 import { type Loss, recordRestore } from "../../persistent/protocol/store_history.ts";
 import { ActiveCoordinator, PUSH_OPTIONS } from "./active_coordinator.ts";
-import { listenForRequests } from "./request_connections.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
@@ -16,6 +15,7 @@ import type {
   RunningCoordinator,
 } from "./coordinator_events.ts";
 import { MachineClock, readBoot } from "./machine_clock.ts";
+import { listenForRequests } from "./request_connections.ts";
 import type { SqliteMessageLog } from "./sqlite/sqlite_message_log.ts";
 import { lossSince, MarkerWriter, readMarker } from "./sqlite/store_marker.ts";
 

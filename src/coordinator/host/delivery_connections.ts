@@ -5,6 +5,10 @@
  */
 
 import type { Address } from "../../base/address.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { hasExited, type ProcessIdentity } from "../../os/process_identity.ts";
 import {
   type LinkCloseReason,
   MAX_MEMBERS,
@@ -22,10 +26,6 @@ import {
   type Open,
   type Receive,
 } from "../../persistent/wire/persistent_messages.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { hasExited, type ProcessIdentity } from "../../os/process_identity.ts";
-import { connectTcp } from "../../net/tcp_client.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { IncomingConnections } from "./incoming_connections.ts";
 
 /** The timeout for connecting, and again for the reply to `open`. */

@@ -4,8 +4,8 @@
  */
 
 import { addAbortListener } from "node:events";
-import { waitAtMost } from "../../os/pause.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { waitAtMost } from "../../os/pause.ts";
 import type { Receive } from "../../persistent/wire/persistent_messages.ts";
 
 /**

@@ -6,9 +6,9 @@
  * `Deno.osUptime()` includes sleep and isn't affected by setting the clock.
  */
 
-import { WallClock } from "../../os/wall_clock.ts";
 import type { Millis } from "../../base/process.ts";
 import { programOutput } from "../../os/subprocess.ts";
+import { WallClock } from "../../os/wall_clock.ts";
 
 /** A simultaneous reading of the wall clock and the uptime. */
 export interface ClockReading {

@@ -3,8 +3,13 @@
  * many.
  */
 
-import type { Reply, Request } from "../../persistent/protocol/messages.ts";
 import { type Address, isUnspecified } from "../../base/address.ts";
+import { HEADER_BYTES, readFrameLength } from "../../codec/framing.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { type ConnectionHandler, TcpServer } from "../../net/tcp_server.ts";
+import type { Reply, Request } from "../../persistent/protocol/messages.ts";
+import { noLeaderReply } from "../../persistent/wire/no_leader.ts";
 import {
   type CoordinatorReply,
   type CoordinatorRequest,
@@ -12,11 +17,6 @@ import {
   decodeCoordinatorRequest,
 } from "../../persistent/wire/persistent_messages.ts";
 import { MsendReader, ReplyFrames } from "../../persistent/wire/request_frames.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { type ConnectionHandler, TcpServer } from "../../net/tcp_server.ts";
-import { HEADER_BYTES, readFrameLength } from "../../codec/framing.ts";
-import { noLeaderReply } from "../../persistent/wire/no_leader.ts";
 
 /**
  * Backpressure: after this many replies, stop reading a client's requests until its replies have

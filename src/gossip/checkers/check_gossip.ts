@@ -3,13 +3,13 @@
 import type { GossipHistory } from "../history/gossip_history.ts";
 import { checkExchanges } from "./exchanges.ts";
 import { checkFirewalls } from "./firewalls.ts";
-import { checkSchedule } from "./schedule.ts";
-import { checkEverywhere, checkKept } from "./stores.ts";
-import type { GossipViolation } from "./violation.ts";
 import { checkPace } from "./latency.ts";
 import { checkMeasured } from "./measures.ts";
 import { checkMembers, checkPeers } from "./members.ts";
 import { checkBounded, checkIntact, checkOnce, checkSilent } from "./rumors.ts";
+import { checkSchedule } from "./schedule.ts";
+import { checkEverywhere, checkKept } from "./stores.ts";
+import type { GossipViolation } from "./violation.ts";
 
 const CHECKS = [
   checkOnce,

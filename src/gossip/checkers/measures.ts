@@ -1,12 +1,12 @@
 /** Checks the nodes' measures of how far their own rumors have spread. */
 
+import type { ProcessId } from "../../base/process.ts";
 import {
   type GossipHistory,
   rumorKey,
   type RumorSaid,
   type SaidRumor,
 } from "../history/gossip_history.ts";
-import type { ProcessId } from "../../base/process.ts";
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /**

@@ -3,9 +3,9 @@
  * alternate.
  */
 
-import type { GossipHistory } from "../history/gossip_history.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { formatTime } from "../../history/violation_location.ts";
+import type { GossipHistory } from "../history/gossip_history.ts";
 import { type GossipViolation, processKey } from "./violation.ts";
 
 /**

@@ -3,6 +3,7 @@
  * its traffic limits.
  */
 
+import type { Millis } from "../../base/process.ts";
 import { formatTime } from "../../history/violation_location.ts";
 import {
   type GossipHistory,
@@ -12,7 +13,6 @@ import {
   type RumorSendCount,
 } from "../history/gossip_history.ts";
 import { measurePropagation } from "../history/propagation.ts";
-import type { Millis } from "../../base/process.ts";
 import { formatRumor, type GossipViolation, processKey, rumorLocation } from "./violation.ts";
 
 /** Checks that each process delivers each rumor at most once. */

@@ -1,7 +1,7 @@
 /** Checks that a process starts anti-entropy when it is due, and no more often. */
 
-import { formatTime } from "../../history/violation_location.ts";
 import type { Millis } from "../../base/process.ts";
+import { formatTime } from "../../history/violation_location.ts";
 import type { ExchangeLimits, ExchangeStep } from "../history/exchange_steps.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
 import type { GossipViolation } from "./violation.ts";

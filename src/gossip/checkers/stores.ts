@@ -1,8 +1,7 @@
 /** Checks the contents of the rumor stores, and that all nodes eventually get all rumors. */
 
-import { sumBy } from "../../base/sum.ts";
-import { HeardRumors } from "../history/heard_rumors.ts";
 import type { ProcessId } from "../../base/process.ts";
+import { sumBy } from "../../base/sum.ts";
 import {
   type GossipHistory,
   type GossipLimits,
@@ -11,6 +10,7 @@ import {
   rumorKey,
   type SaidRumor,
 } from "../history/gossip_history.ts";
+import { HeardRumors } from "../history/heard_rumors.ts";
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
 /** An upper bound on a stored rumor's overhead, besides two bytes per UTF-16 unit of text. */

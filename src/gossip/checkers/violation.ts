@@ -1,5 +1,6 @@
 /** The result type shared by the gossip checkers. */
 
+import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ViolationLocation } from "../../history/violation_location.ts";
 import {
   type GossipProperty,
@@ -7,7 +8,6 @@ import {
   rumorKey,
   type SaidRumor,
 } from "../history/gossip_history.ts";
-import type { Millis, ProcessId } from "../../base/process.ts";
 
 export interface GossipViolation {
   readonly property: GossipProperty;

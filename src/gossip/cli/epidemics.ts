@@ -3,15 +3,15 @@
  * report.
  */
 
-import { commandLine } from "../../os/shell_quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { NumberRange } from "../../cli/values/numbers.ts";
 import { BUILD } from "../../cli/version.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import type { Provenance } from "../../report/report_data.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
-import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import { reportData } from "../../simulation/cli/simulation_report.ts";
+import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import {
   epidemicCurves,
   type EpidemicReport,

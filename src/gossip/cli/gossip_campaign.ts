@@ -11,13 +11,13 @@ import {
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
 import { checkGossip } from "../checkers/check_gossip.ts";
-import { gossipSwarmReport } from "../report/gossip_swarm_report.ts";
 import { GOSSIP_COVERAGE_POINTS } from "../protocol/coverage.ts";
+import { gossipSwarmReport } from "../report/gossip_swarm_report.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
 import { type GossipFaultCounts, noGossipFaultCounts } from "../simulator/gossip_faults.ts";
-import type { GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
 import { GossipSimulation, type GossipSimulationResult } from "../simulator/gossip_simulation.ts";
+import type { GossipSimulationOptions } from "../simulator/gossip_simulation_options.ts";
 import { drawGossipRun } from "../simulator/gossip_swarm.ts";
 import {
   checkProbes,

@@ -1,9 +1,9 @@
 /** `mpcomm gossip`: spreads rumors from node to node until all nodes have them. */
 
 import type { Command } from "../../cli/command.ts";
-import { checkReaction } from "./mongering_options.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { type GossipOptions, parser } from "./gossip_command_options.ts";
+import { checkReaction } from "./mongering_options.ts";
 
 export const command: Command<GossipOptions> = {
   usage: ["gossip --machines FILE [OPTIONS]"],

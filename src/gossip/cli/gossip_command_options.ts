@@ -1,21 +1,17 @@
-/**
- * The command-line options of `mpcomm gossip`.
- *
- * @module
- */
+/** The command-line options of `mpcomm gossip`. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import { K_MAX, mongeringOptions } from "./mongering_options.ts";
 import { defaulted, maybe, outputOptions, required } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
-import { duration, durationOrOff, formatBounds } from "../../cli/values/quantities.ts";
-import { wholeNumber } from "../../cli/values/numbers.ts";
+import { listenAddress } from "../../cli/values/address.ts";
 import { name, names } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
-import { listenAddress } from "../../cli/values/address.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
+import { duration, durationOrOff, formatBounds } from "../../cli/values/quantities.ts";
+import { K_MAX, mongeringOptions } from "./mongering_options.ts";
 
 const GENERATE = { minMs: 10, maxMs: 86_400_000 };
 const K = { min: 1, max: K_MAX };

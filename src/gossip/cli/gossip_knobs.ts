@@ -1,20 +1,16 @@
-/**
- * The options of `simulate gossip`.
- *
- * @module
- */
+/** The options of `simulate gossip`. */
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { type InferValue, parse } from "@optique/core/parser";
 import { flag } from "@optique/core/primitives";
-import { defaulted, maybe, outputOptions, required, toggle } from "../../cli/options.ts";
+import { assert } from "../../base/assert.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import { defaulted, maybe, outputOptions, required, toggle } from "../../cli/options.ts";
+import { word } from "../../cli/values/keywords.ts";
 import { numberRange, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
-import { word } from "../../cli/values/keywords.ts";
-import { assert } from "../../base/assert.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { settingDefaults } from "../../simulation/simulator/knob.ts";

@@ -3,12 +3,12 @@
  * the options or by prompting.
  */
 
-import { type GroupMember, loadMembers } from "../../cli/members_file.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { type GroupMember, loadMembers } from "../../cli/members_file.ts";
 import { nameList, quote } from "../../cli/quote.ts";
 import type { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { parseWholeNumber } from "../../cli/values/numbers.ts";
 import { isIP } from "../../net/resolve.ts";
 import { MAX_MEMBERS } from "../host/gossip_host.ts";

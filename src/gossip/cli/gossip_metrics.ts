@@ -1,8 +1,4 @@
-/**
- * The metrics of a gossip node.
- *
- * @module
- */
+/** The metrics of a gossip node. */
 
 import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
 import { counter, gauge, labeled, type Metrics } from "../../os/metrics.ts";

@@ -3,8 +3,11 @@
  * command, and a final summary.
  */
 
-import { describeRefusals } from "../../cli/warnings.ts";
 import { type Address, formatAddress } from "../../base/address.ts";
+import { nameList, printable } from "../../cli/quote.ts";
+import { SessionOutput } from "../../cli/terminal/session_output.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { describeRefusals } from "../../cli/warnings.ts";
 import {
   formatRumorId,
   type GossipEvent,
@@ -13,9 +16,6 @@ import {
   type Rumor,
 } from "../host/gossip_host.ts";
 import { describeSummary, summarize } from "./gossip_summary.ts";
-import { nameList, printable } from "../../cli/quote.ts";
-import { SessionOutput } from "../../cli/terminal/session_output.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
 
 /** On a terminal, a text is truncated to this many UTF-16 units. */
 const MAX_SHOWN_UNITS = 4000;

@@ -3,13 +3,13 @@
  * each once.
  */
 
+import { formatAddress } from "../../base/address.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import type { GroupMember } from "../../cli/members_file.ts";
+import { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import { formatRumorId, type GossipEvent, type GossipHost } from "../host/gossip_host.ts";
 import { assertCanAdd, type GossipMachines } from "./gossip_machines.ts";
 import { type GossipOutput, isUp } from "./gossip_output.ts";
-import { SessionCommands } from "../../cli/terminal/session_commands.ts";
-import type { GroupMember } from "../../cli/members_file.ts";
-import { formatAddress } from "../../base/address.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
 
 /** The part of a node that a session uses. */
 export type GossipPort = Pick<GossipHost, "join" | "say" | "rumors" | "report">;

@@ -3,10 +3,10 @@
  * that restarts at a new address without any contacts.
  */
 
-import type { GroupMember } from "../../cli/members_file.ts";
-import type { Warn } from "../../cli/config_files/config_file.ts";
-import { pause } from "../../os/pause.ts";
 import type { Millis } from "../../base/process.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import type { GroupMember } from "../../cli/members_file.ts";
+import { pause } from "../../os/pause.ts";
 import { loadGossipMachines } from "./gossip_machines.ts";
 
 /** Polling also detects a file that is replaced through a symbolic link, as Kubernetes does. */

@@ -1,7 +1,7 @@
 /** The rumor mongering options that `gossip` and `simulate gossip` share. */
 
-import { defaulted, toggle } from "../../cli/options.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
+import { defaulted, toggle } from "../../cli/options.ts";
 import { createParser } from "../../simulation/cli/knobs.ts";
 import type { MongeringOptions } from "../simulator/epidemic.ts";
 import { GOSSIP_NETWORK_KNOBS } from "../simulator/gossip_simulation_options.ts";

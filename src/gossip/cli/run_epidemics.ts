@@ -4,12 +4,13 @@
  */
 
 import { plural } from "../../base/plural.ts";
+import { formatTable } from "../../base/table.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatNumberRange, type NumberRange } from "../../cli/values/numbers.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
-import { formatTable } from "../../base/table.ts";
 import { grouped } from "../../report/model/event_text.ts";
+import type { EpidemicRow, EpidemicTable, PaperComparison } from "../report/gossip_report.ts";
 import {
   type DeviationVerdict,
   PAPER_MEASURES,
@@ -18,10 +19,9 @@ import {
   type PaperMeasure,
   requiredTrials,
 } from "../simulator/demers_1987.ts";
+import type { EpidemicOptions } from "../simulator/epidemic.ts";
 import { Epidemics } from "./epidemics.ts";
 import { selectedReaction } from "./mongering_options.ts";
-import type { EpidemicOptions } from "../simulator/epidemic.ts";
-import type { EpidemicRow, EpidemicTable, PaperComparison } from "../report/gossip_report.ts";
 
 interface CommonOptions {
   readonly seed: number | undefined;

@@ -1,14 +1,20 @@
 /** Runs `mpcomm gossip`: an interactive gossip node. */
 
+import { Random } from "../../base/random.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import { ChatGenerator } from "../../cli/random_lines.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
-import { ChatGenerator } from "../../cli/random_lines.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { inputError } from "../../cli/exit_codes.ts";
+import {
+  describeMalformed,
+  hintIfAlone,
+  warnIfBoundToLoopback,
+  warnIfExposed,
+} from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { SYSTEM_CLOCK } from "../../net/emulation/link_clock.ts";
-import { Random } from "../../base/random.ts";
 import { GossipHost, type GossipHostOptions } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
 import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./gossip_machines.ts";
@@ -18,12 +24,6 @@ import { GossipSession } from "./gossip_session.ts";
 import { loadWords } from "./gossip_words.ts";
 import { watchMachines } from "./machines_watcher.ts";
 import { selectedReaction } from "./mongering_options.ts";
-import {
-  describeMalformed,
-  hintIfAlone,
-  warnIfBoundToLoopback,
-  warnIfExposed,
-} from "../../cli/warnings.ts";
 
 /** Runs a node until it is stopped. Returns the exit code. */
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {

@@ -6,15 +6,15 @@
  * protocol recovers.
  */
 
-import type { Millis } from "../../base/process.ts";
 import { type Address, formatAddress } from "../../base/address.ts";
-import { MAX_MEMBERS } from "../protocol/messages.ts";
+import type { Millis } from "../../base/process.ts";
 import { frameBody } from "../../codec/framing.ts";
-import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
-import { waitAtMost } from "../../os/pause.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { waitAtMost } from "../../os/pause.ts";
+import { MAX_MEMBERS } from "../protocol/messages.ts";
+import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
 
 /** Connections idle for this time are closed. The other side waits longer. */
 const IDLE_MS: Millis = 10_000;

@@ -1,9 +1,18 @@
-/**
- * A gossip node on real sockets and a real clock.
- *
- * @module
- */
+/** A gossip node on real sockets and a real clock. */
 
+import {
+  type Address,
+  advertisedAddress,
+  formatAddress,
+  isUnspecified,
+} from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
+import type { Authenticator, Refusals } from "../../net/authenticator.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { CallbackQueue } from "../../os/callback_queue.ts";
+import { pause } from "../../os/pause.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
 import {
@@ -19,20 +28,7 @@ import type {
   Rumor,
   RumorId,
 } from "../protocol/messages.ts";
-import type { Millis } from "../../base/process.ts";
-import { Random } from "../../base/random.ts";
-import {
-  type Address,
-  advertisedAddress,
-  formatAddress,
-  isUnspecified,
-} from "../../base/address.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
-import type { Authenticator, Refusals } from "../../net/authenticator.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { CallbackQueue } from "../../os/callback_queue.ts";
-import { pause } from "../../os/pause.ts";
-import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
 export type { MemberRecord, Rumor } from "../protocol/messages.ts";

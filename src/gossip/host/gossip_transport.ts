@@ -3,25 +3,25 @@
  * lost.
  */
 
-import type { GossipMessage } from "../protocol/messages.ts";
-import type { Millis } from "../../base/process.ts";
 import { type Address, readAddress } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import { DatagramSocket } from "../../net/datagram_socket.ts";
+import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
+import { waitAtMost } from "../../os/pause.ts";
+import type { GossipMessage } from "../protocol/messages.ts";
 import {
   decodeGossip,
   encodeGossip,
   MAX_GOSSIP_BYTES,
   readGossip,
 } from "../wire/gossip_messages.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
-import { DatagramSocket } from "../../net/datagram_socket.ts";
-import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import { GOSSIP_DEADLINE_MS, GossipConnections } from "./gossip_connections.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { waitAtMost } from "../../os/pause.ts";
 import { type CheckHandler, RefusalChecks } from "./refusal_checks.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { TcpServer } from "../../net/tcp_server.ts";
 
 /** Larger messages go by TCP. Datagrams of this size pass every internet path unfragmented. */
 export const MAX_UDP_BYTES = 1200;

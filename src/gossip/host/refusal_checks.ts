@@ -5,8 +5,8 @@
  * them. A firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
  */
 
-import type { Millis } from "../../base/process.ts";
 import { type Address, formatAddress } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import { openTcp } from "../../net/tcp_client.ts";
 
 /** The maximum number of concurrent checks. Further ones are skipped. */

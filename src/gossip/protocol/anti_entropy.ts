@@ -9,10 +9,10 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { Digest, Rumor, RumorMessage, Supply } from "./messages.ts";
 import type { RumorStore } from "./rumor_store.ts";
 import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /**
  * The limits of one supply, in UTF-16 units of text and in rumors. A single rumor may be larger.

@@ -5,8 +5,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { MAX_MEMBERS, type NodeName } from "./messages.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import { MAX_MEMBERS, type NodeName } from "./messages.ts";
 
 /** The range of the backoff between join requests. */
 const MIN_BACKOFF_MS: Millis = 200;

@@ -15,6 +15,7 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { GossipOutbox, MembershipOptions } from "./gossip_options.ts";
 import type { MemberChange, MemberTable } from "./member_table.ts";
 import {
@@ -29,7 +30,6 @@ import {
 } from "./messages.ts";
 import { Refusals } from "./refusals.ts";
 import { Suspicions } from "./suspicions.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
 const REPEAT_FRACTION = 1 / 2;
@@ -262,8 +262,10 @@ export class FailureDetector {
   }
 }
 
-/** The probe order: each member once per round, reshuffled for every round (SWIM, section 4.3). So
- * no member waits longer than two rounds for its next probe. */
+/**
+ * The probe order: each member once per round, reshuffled for every round (SWIM, section 4.3). So
+ * no member waits longer than two rounds for its next probe.
+ */
 class ProbeOrder {
   readonly #table: MemberTable;
   readonly #random: Random;

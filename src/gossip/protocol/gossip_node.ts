@@ -17,8 +17,14 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
-import { PullLimiter } from "./pull_limiter.ts";
 import type { Contact } from "./contacts.ts";
+import {
+  GOSSIP_RULES,
+  type GossipOptions,
+  type GossipOutbox,
+  type GossipRules,
+} from "./gossip_options.ts";
+import { UnconfirmedRumors } from "./graceful_leave.ts";
 import { HotRumors } from "./hot_rumors.ts";
 import { Membership } from "./membership.ts";
 import {
@@ -36,17 +42,11 @@ import {
   type RumorId,
   type Supply,
 } from "./messages.ts";
-import {
-  GOSSIP_RULES,
-  type GossipOptions,
-  type GossipOutbox,
-  type GossipRules,
-} from "./gossip_options.ts";
+import { PullLimiter } from "./pull_limiter.ts";
+import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
+import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
 import { type RumorKey, RumorStore, toRumorKey } from "./rumor_store.ts";
 import { MAX_RUNS, SeenRumors } from "./seen_rumors.ts";
-import { UnconfirmedRumors } from "./graceful_leave.ts";
-import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
-import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
 
 export interface GossipStatus extends GossipCounts {
   /** How many other nodes are up, and how many are down. */

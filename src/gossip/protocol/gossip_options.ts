@@ -8,8 +8,10 @@ export const GOSSIP_MODES = ["push", "pull", "push-pull"] as const;
 
 export type GossipMode = (typeof GOSSIP_MODES)[number];
 
-/** When nodes stop spreading a rumor (Demers et al., Epidemic Algorithms for Replicated Database
- * Maintenance, 1987, section 1.4). */
+/**
+ * When nodes stop spreading a rumor (Demers et al., Epidemic Algorithms for Replicated Database
+ * Maintenance, 1987, section 1.4).
+ */
 export interface MongeringOptions {
   readonly mode: GossipMode;
   /**
@@ -126,11 +128,15 @@ export const GOSSIP_RULES: GossipRules = {
  * methods.
  */
 export interface GossipOutbox {
-  /** Sends a message to this address (`HOST:PORT`). It may be lost, duplicated, delayed or
-   * reordered. It may be larger than a datagram. */
+  /**
+   * Sends a message to this address (`HOST:PORT`). It may be lost, duplicated, delayed or
+   * reordered. It may be larger than a datagram.
+   */
   send(address: string, message: GossipMessage): void;
-  /** Tries a TCP connection to this address. The host then calls `accepted` or `refused`, or neither
-   * if there is no answer. */
+  /**
+   * Tries a TCP connection to this address. The host then calls `accepted` or `refused`, or neither
+   * if there is no answer.
+   */
   check(address: string): void;
   /**
    * Delivers a rumor that is new to this node. Called once for each, including the node's own (with

@@ -5,11 +5,11 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { MemberTable } from "./member_table.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
 import { REQUEST_TIMEOUT_MS } from "./rumor_packer.ts";
 import type { RumorKey } from "./rumor_store.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** How many members must acknowledge the departure. They spread it to the others. */
 const ACKS_NEEDED = 5;

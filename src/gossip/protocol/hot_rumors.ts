@@ -5,10 +5,10 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import type { GossipRules, MongeringOptions, NodeLimits } from "./gossip_options.ts";
 import { RumorMongering } from "./rumor_mongering.ts";
 import type { RumorKey } from "./rumor_store.ts";
-import type { GossipRules, MongeringOptions, NodeLimits } from "./gossip_options.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** The minimum time between pushes of new rumors. Rumors that arrive within it are batched. */
 const BATCH_MS: Millis = 10;

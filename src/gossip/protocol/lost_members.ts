@@ -5,9 +5,9 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { MemberTable } from "./member_table.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** How many dead members to retry at a time, and about how often. */
 const RETRY_BATCH = 3;

@@ -20,16 +20,17 @@ import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { type Contact, Contacts } from "./contacts.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import { FailureDetector } from "./failure_detector.ts";
-import { GracefulLeave } from "./graceful_leave.ts";
 import type {
   GossipOptions,
   GossipOutbox,
   MembershipOptions,
   NodeLimits,
 } from "./gossip_options.ts";
+import { GracefulLeave } from "./graceful_leave.ts";
+import { LagFreeClock } from "./lag_free_clock.ts";
 import { LostMembers } from "./lost_members.ts";
-import { UpdateQueue } from "./update_queue.ts";
 import { isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,
@@ -40,8 +41,7 @@ import type {
   PingRequest,
 } from "./messages.ts";
 import { NameClaimant, OwnRecord } from "./own_record.ts";
-import { LagFreeClock } from "./lag_free_clock.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import { UpdateQueue } from "./update_queue.ts";
 
 /** How many members fresh updates are pushed to, and how often per probe interval. */
 const PUSH_FANOUT = 2;

@@ -1,8 +1,4 @@
-/**
- * The messages between nodes of a gossip network.
- *
- * @module
- */
+/** The messages between nodes of a gossip network. */
 
 import type { Millis } from "../../base/process.ts";
 

@@ -3,10 +3,10 @@
  * name conflicts with other processes.
  */
 
-import { isNewer, isUpState } from "./member_table.ts";
-import type { MemberRecord } from "./messages.ts";
 import type { Millis } from "../../base/process.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import { isNewer, isUpState } from "./member_table.ts";
+import type { MemberRecord } from "./messages.ts";
 
 /**
  * The outcome of comparing a reported record of our name with our own.

@@ -6,9 +6,9 @@
  */
 
 import type { Millis } from "../../base/process.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./messages.ts";
 import { type RumorKey, toRumorKey } from "./rumor_store.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** The spread of one of this node's own rumors. */
 export interface RumorMeasure {

@@ -20,8 +20,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { GossipOutbox } from "./gossip_options.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import type { GossipOutbox } from "./gossip_options.ts";
 import type { MemberTable } from "./member_table.ts";
 import {
   MAX_MEMBERS,

@@ -3,10 +3,10 @@
  * Large ones are offered first, and requested from one node at a time.
  */
 
-import type { Offer, Push, Rumor, RumorId } from "./messages.ts";
 import type { Millis } from "../../base/process.ts";
-import type { RumorKey } from "./rumor_store.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import type { Offer, Push, Rumor, RumorId } from "./messages.ts";
+import type { RumorKey } from "./rumor_store.ts";
 
 /**
  * The size of a batch in UTF-16 units, including overhead. With plain text, this is about what fits

@@ -1,8 +1,8 @@
 /** The bounded store of rumors that a node keeps for other nodes. The oldest are evicted first. */
 
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { Rumor, RumorId } from "./messages.ts";
 import { MAX_RUNS } from "./seen_rumors.ts";
-import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 
 /** A rumor's approximate memory use besides its text, in bytes. */
 const OVERHEAD_BYTES = 200;

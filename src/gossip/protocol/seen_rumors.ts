@@ -3,8 +3,8 @@
  * sequence numbers for each origin process, which is compact because gaps are rare.
  */
 
-import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
 
 /**
  * The maximum number of origin processes. Beyond this, the least recently heard one is forgotten,

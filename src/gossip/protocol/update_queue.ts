@@ -9,8 +9,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { MemberRecord, NodeName } from "./messages.ts";
 import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
+import type { MemberRecord, NodeName } from "./messages.ts";
 
 /** The maximum number of updates per message. */
 export const MAX_UPDATES_PER_MESSAGE = 8;

@@ -1,13 +1,7 @@
 /** Builds the report data for a simulated gossip network from its history. */
 
-import { sumBy } from "../../base/sum.ts";
-import {
-  GOSSIP_PROPERTY_DESCRIPTIONS,
-  type GossipEvent,
-  type GossipHistory,
-  rumorKey,
-} from "../history/gossip_history.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import { sumBy } from "../../base/sum.ts";
 import {
   excerpt,
   roundToMicros,
@@ -17,6 +11,12 @@ import {
   timeOrNull,
   truncateText,
 } from "../../report/simulated_run.ts";
+import {
+  GOSSIP_PROPERTY_DESCRIPTIONS,
+  type GossipEvent,
+  type GossipHistory,
+  rumorKey,
+} from "../history/gossip_history.ts";
 
 /** A run of a gossip network. Times are in milliseconds since its start. */
 export interface GossipSwarmReport extends SimulatedRunReport {

@@ -17,10 +17,10 @@
  * nodes instead of 3.2 %, and k = 3 a hundred times as many as in the paper.
  */
 
+import { assert } from "../../base/assert.ts";
+import type { Random } from "../../base/random.ts";
 import type { MongeringOptions } from "../protocol/gossip_options.ts";
 import { type MongeringRules, RumorMongering } from "../protocol/rumor_mongering.ts";
-import type { Random } from "../../base/random.ts";
-import { assert } from "../../base/assert.ts";
 
 export { GOSSIP_MODES } from "../protocol/gossip_options.ts";
 export type { MongeringOptions };

@@ -1,8 +1,6 @@
 /**
  * Records the anti-entropy of one simulated process, for `checkers/exchanges.ts` and
  * `checkers/schedule.ts`.
- *
- * @module
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";

@@ -4,13 +4,13 @@ import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode } from "../protocol/gossip_node.ts";
-import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/messages.ts";
 import {
   GOSSIP_RULES,
   type GossipOptions,
   type GossipOutbox,
   type GossipRules,
 } from "../protocol/gossip_options.ts";
+import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/messages.ts";
 import type { GossipFactory } from "./gossip_simulation_options.ts";
 
 export interface GossipBug {

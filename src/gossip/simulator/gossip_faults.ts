@@ -88,8 +88,10 @@ export const GOSSIP_FAULT_KNOBS = {
     0,
     "Share of restarts at a new address, for nodes that no other node joins through",
   ),
-  /** Applies until healing. Also the probability that a founder moves once more after healing, without an
-   * update of the file. */
+  /**
+   * Applies until healing. Also the probability that a founder moves once more after healing, without an
+   * update of the file.
+   */
   seedMoveRate: fault(
     "--seed-moves",
     SHARE,

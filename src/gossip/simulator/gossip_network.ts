@@ -11,13 +11,13 @@ import {
   type Link,
   scheduleFaults,
 } from "../../simulation/simulator/fault_schedule.ts";
-import { NO_FAULTS, noFaultCounts } from "../../simulation/simulator/faults.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
-import type { GossipFaultCounts } from "./gossip_faults.ts";
-import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
-import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import { NO_FAULTS, noFaultCounts } from "../../simulation/simulator/faults.ts";
 import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { GossipFaultCounts } from "./gossip_faults.ts";
+import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /** The labels of random streams, distinct from the simulation's own. */
 const STREAM = {

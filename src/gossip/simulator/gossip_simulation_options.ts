@@ -1,16 +1,5 @@
-/**
- * The options of a simulated gossip network.
- *
- * @module
- */
+/** The options of a simulated gossip network. */
 
-import type { GossipNode } from "../protocol/gossip_node.ts";
-import {
-  DEFAULT_MEMBERSHIP,
-  GOSSIP_MODES,
-  type GossipOptions,
-  type GossipOutbox,
-} from "../protocol/gossip_options.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { FAULT_PERIOD_KNOB } from "../../simulation/simulator/faults.ts";
@@ -32,6 +21,13 @@ import {
   SHARE,
   SWITCH,
 } from "../../simulation/simulator/knob.ts";
+import type { GossipNode } from "../protocol/gossip_node.ts";
+import {
+  DEFAULT_MEMBERSHIP,
+  GOSSIP_MODES,
+  type GossipOptions,
+  type GossipOutbox,
+} from "../protocol/gossip_options.ts";
 import type { GOSSIP_FAULT_KNOBS, GossipFaults } from "./gossip_faults.ts";
 
 /** Creates a node, or a variant of it. */

@@ -3,11 +3,11 @@
  * of fault is off in some runs, because one fault can mask another.
  */
 
-import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
 import { Random } from "../../base/random.ts";
+import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
-import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
+import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
 import { recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
@@ -15,8 +15,10 @@ import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
 
-/** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can express them exactly. */
+/**
+ * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
+ * command line can express them exactly.
+ */
 export function drawGossipRun(seed: number): GossipSimulationOptions {
   const random = new Random([seed, STREAM]);
   const isOn = (probability = 0.6) => random.chance(probability);

@@ -3,26 +3,26 @@
  * protocol and codec. Only the clock survives a restart.
  */
 
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import {
+  type MachineProcess,
+  SimulatedMachine,
+} from "../../simulation/simulator/simulated_machine.ts";
 import type { NodeRun, RumorHeard, SaidRumor } from "../history/gossip_history.ts";
 import { HeardRumors } from "../history/heard_rumors.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
-import type { GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
 import {
   GOSSIP_MODES,
   type GossipOutbox,
   type MongeringOptions,
 } from "../protocol/gossip_options.ts";
+import type { GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
 import { RumorPacker } from "../protocol/rumor_packer.ts";
-import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Random } from "../../base/random.ts";
-import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import { ExchangeRecorder } from "./exchange_recorder.ts";
-import { type Packet, unpack } from "./packet.ts";
-import {
-  type MachineProcess,
-  SimulatedMachine,
-} from "../../simulation/simulator/simulated_machine.ts";
+import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { GossipWorld } from "./gossip_world.ts";
+import { type Packet, unpack } from "./packet.ts";
 
 const PACKER = new RumorPacker();
 

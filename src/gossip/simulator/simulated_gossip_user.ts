@@ -2,8 +2,8 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /** Characters of one, two, three and four bytes in UTF-8. */
 const FILLERS = ["o", "é", "–", "🙂"] as const;

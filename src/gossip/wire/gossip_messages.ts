@@ -13,6 +13,17 @@
  * The encoding is the same in a datagram and in a TCP frame.
  */
 
+import { readAddress } from "../../base/address.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import {
+  type Codec,
+  DATAGRAM_VERSION,
+  MessageTuples,
+  numbered,
+  table,
+  Tuple,
+} from "../../codec/tuples.ts";
+import { array, boolean, type Check, integer, invalidField } from "../../codec/validation.ts";
 import {
   type Arrival,
   type DigestEntry,
@@ -26,17 +37,6 @@ import {
   type Rumor,
   type RumorId,
 } from "../protocol/messages.ts";
-import { readAddress } from "../../base/address.ts";
-import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
-import {
-  type Codec,
-  DATAGRAM_VERSION,
-  MessageTuples,
-  numbered,
-  table,
-  Tuple,
-} from "../../codec/tuples.ts";
-import { array, boolean, type Check, integer, invalidField } from "../../codec/validation.ts";
 
 /** Kinds of gossip messages, distinct from other protocols'. */
 export const GossipKind = {

@@ -7,7 +7,6 @@
  */
 
 import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./lower_bound.ts";
 import {
   describeEarlier,
   describeOperation,
@@ -15,6 +14,7 @@ import {
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
+import { findFirstTrue } from "./lower_bound.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, MISS, PUT, READ, type Step, type Steps, SWAP } from "./steps.ts";
 

@@ -23,13 +23,13 @@
  * budget that counts steps rather than time, so the same history always gets the same verdict.
  */
 
+import type { Outcome } from "../../multicast/checkers/verdict.ts";
 import type { Operation } from "../history/operation.ts";
 import { findCounterConflict } from "./counter_conflict.ts";
-import { type Budget, hasOrder } from "./search.ts";
 import { type Conflict, findRegisterConflict } from "./register_conflict.ts";
+import { type Budget, hasOrder } from "./search.ts";
 import { findSmallestConflict } from "./smallest_conflict.ts";
 import { type Steps, toSteps } from "./steps.ts";
-import type { Outcome } from "../../multicast/checkers/verdict.ts";
 
 /** Why the operations on a key aren't linearizable. */
 export interface Violation extends Conflict {

@@ -11,8 +11,6 @@
  */
 
 import type { Operation } from "../history/operation.ts";
-import { findFirstTrue } from "./lower_bound.ts";
-import { narrow } from "./narrow.ts";
 import {
   describeEarlier,
   describeOperation,
@@ -20,6 +18,8 @@ import {
   formatTime,
   formatValue,
 } from "./describe_operation.ts";
+import { findFirstTrue } from "./lower_bound.ts";
+import { narrow } from "./narrow.ts";
 import { ANY, MISS, type Step, type Steps } from "./steps.ts";
 
 /** Operations that no linearization explains. */

@@ -10,10 +10,10 @@
  */
 
 import type { Operation } from "../history/operation.ts";
-import { type Budget, hasOrder } from "./search.ts";
-import { findFirstTrue } from "./lower_bound.ts";
 import { describeOperation, formatInterval, formatValue } from "./describe_operation.ts";
+import { findFirstTrue } from "./lower_bound.ts";
 import type { Conflict } from "./register_conflict.ts";
+import { type Budget, hasOrder } from "./search.ts";
 import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
 /** A longer list of operations wouldn't explain anything. */

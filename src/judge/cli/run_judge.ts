@@ -1,13 +1,13 @@
 /** Runs `mpcomm judge`: reads the clients' operation logs, and checks them for linearizability. */
 
+import { plural } from "../../base/plural.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { plural } from "../../base/plural.ts";
-import { checkLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
 import type { Outcome } from "../../multicast/checkers/verdict.ts";
-import { type Operation, type OperationReader, readOperations } from "../host/operation_files.ts";
 import { reportUnreadable } from "../../multicast/cli/run_verdicts.ts";
+import { checkLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
+import { type Operation, type OperationReader, readOperations } from "../host/operation_files.ts";
 
 export interface JudgeOptions extends OutputOptions {
   readonly files: readonly string[];

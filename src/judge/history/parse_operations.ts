@@ -12,8 +12,8 @@
  * Then its last request is known even if it is killed.
  */
 
-import { MAX_PROBLEMS, type Problem, readLines } from "../../history/json_lines.ts";
 import { findDuplicateKey } from "../../history/duplicate_key.ts";
+import { MAX_PROBLEMS, type Problem, readLines } from "../../history/json_lines.ts";
 import { isIntegerIn, type JsonObject } from "../../history/json_values.ts";
 import { parseRecord, parseTruncatedRecord } from "../../history/line_fields.ts";
 import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";

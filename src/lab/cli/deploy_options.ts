@@ -1,8 +1,4 @@
-/**
- * The options of `mpcomm deploy`.
- *
- * @module
- */
+/** The options of `mpcomm deploy`. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -10,10 +6,10 @@ import { withDefault } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import { defaulted, maybeArgument, outputOptions, required, toggle } from "../../cli/options.ts";
+import { word } from "../../cli/values/keywords.ts";
 import { orderList } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import { anyText } from "../../cli/values/value_parser.ts";
-import { word } from "../../cli/values/keywords.ts";
 import { experimentOptions, messageCount } from "../../compare/cli/experiment_options.ts";
 import { hostOptions, networkOptions } from "./lab_options.ts";
 

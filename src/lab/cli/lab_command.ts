@@ -1,8 +1,4 @@
-/**
- * `mpcomm lab`: a whole experiment on this machine.
- *
- * @module
- */
+/** `mpcomm lab`: a whole experiment on this machine. */
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";

@@ -2,6 +2,7 @@
  * Code shared by local and remote labs: the arguments of the processes, and their start-up order.
  */
 
+import { ORDERS, type ProcessId } from "../../base/process.ts";
 import type { Signals } from "../../cli/signals.ts";
 import {
   isInBackground,
@@ -10,22 +11,21 @@ import {
   TITLE_VARIABLE,
 } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { formatLinkOverride, type LinkSpec } from "../../net/emulation/link_spec.ts";
-import { commandLine } from "../../os/shell_quote.ts";
-import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { liveArgs } from "../../compare/cli/experiment_options.ts";
-import {
-  type FaultOptions,
-  firstFaultOption,
-  messagesToOutlast,
-} from "../../multicast/cli/fault_options.ts";
 import { type Experiment, experimentArgs } from "../../compare/cli/format_experiment.ts";
 import {
   formatLabProvenance,
   type LabProvenance,
   PROVENANCE_VARIABLE,
 } from "../../compare/cli/lab_messages.ts";
+import {
+  type FaultOptions,
+  firstFaultOption,
+  messagesToOutlast,
+} from "../../multicast/cli/fault_options.ts";
 import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
+import { formatLinkOverride, type LinkSpec } from "../../net/emulation/link_spec.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { DEFAULT_MESSAGES, type LabOptions } from "./lab_options.ts";
 

@@ -1,11 +1,8 @@
-/**
- * The options of `mpcomm lab`.
- *
- * @module
- */
+/** The options of `mpcomm lab`. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
+import { ORDERS } from "../../base/process.ts";
 import { maybe, outputOptions, toggle } from "../../cli/options.ts";
 import { secretOption } from "../../cli/secret_option.ts";
 import { linkOption } from "../../cli/values/link.ts";
@@ -14,7 +11,6 @@ import { orderList } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import { percentage } from "../../cli/values/quantities.ts";
 import { topology } from "../../cli/values/topology.ts";
-import { ORDERS } from "../../base/process.ts";
 import {
   experimentOptions,
   liveOptions,

@@ -1,32 +1,29 @@
 /**
  * Runs `mpcomm lab --inventory`: the same experiment as on one machine, but each process runs on
  * its own host.
- *
- * @module
  */
 
+import { formatAddress } from "../../base/address.ts";
+import { plural } from "../../base/plural.ts";
 import { EXIT_FAILURE } from "../../cli/exit_codes.ts";
 import { formatLabTerminal, RELAY_VARIABLE } from "../../cli/lab_relay.ts";
 import { loadSecretLine } from "../../cli/secret_option.ts";
 import { catchSignals, type Signals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { newSecret } from "../../net/secret_file.ts";
-import { formatAddress } from "../../base/address.ts";
-import { plural } from "../../base/plural.ts";
 import { checkSenders } from "../../compare/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
+import { newSecret } from "../../net/secret_file.ts";
 import { announceReport } from "../../report/cli/write_report.ts";
 import { LabProcesses, type OutputReader } from "../host/lab_processes.ts";
 import { remotePath } from "../host/remote_executable.ts";
 import { checkNetwork } from "./check/check_hosts.ts";
 import { Executables } from "./hosts/executables.ts";
 import { forEachHost, printFailures } from "./hosts/host_failures.ts";
-import { resolveAliases } from "./hosts/ssh_aliases.ts";
 import { type Inventory, readInventory } from "./hosts/inventory_file.ts";
 import { describeExperiment, startManager, startPeers } from "./hosts/inventory_group.ts";
-import { SupervisedHosts } from "./hosts/supervised_hosts.ts";
 import { LabHosts } from "./hosts/lab_hosts.ts";
-import type { LabOptions } from "./lab_options.ts";
+import { resolveAliases } from "./hosts/ssh_aliases.ts";
+import { SupervisedHosts } from "./hosts/supervised_hosts.ts";
 import {
   acceptsEnter,
   compareArgs,
@@ -37,6 +34,7 @@ import {
   runExperiment,
   untilEnter,
 } from "./lab_experiment.ts";
+import type { LabOptions } from "./lab_options.ts";
 import { checkForward, checkLiveAddress, forwardLive } from "./relay/live_forward.ts";
 import { ReceivedFiles } from "./relay/received_files.ts";
 import { readRelay, type RelayTargets } from "./relay/relay_reader.ts";

@@ -1,19 +1,17 @@
 /**
  * Runs `mpcomm lab`: a manager, the processes of a group and a comparison server, each as a
  * separate process on this machine.
- *
- * @module
  */
 
 import { inputError } from "../../cli/exit_codes.ts";
 import { nameList } from "../../cli/quote.ts";
+import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { checkTopologyRereadable, loadTopology } from "../../cli/topology_file.ts";
-import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { START_PORT_VARIABLE, StartSignalListener } from "../../compare/cli/lab_messages.ts";
+import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
-import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 import {
   acceptsEnter,
   compareArgs,
@@ -25,7 +23,7 @@ import {
   runExperiment,
   untilEnter,
 } from "./lab_experiment.ts";
-import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../cli/secret_option.ts";
+import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 
 const DEFAULT_TOPOLOGY = "aws-2020";
 

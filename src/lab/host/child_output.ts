@@ -1,8 +1,4 @@
-/**
- * Reads the output of child processes line by line.
- *
- * @module
- */
+/** Reads the output of child processes line by line. */
 
 const MAX_LINE_LENGTH = 65_536;
 

@@ -5,10 +5,10 @@
  * verified. So a partial copy is never used, and each version has its own file.
  */
 
+import { SECURE_FOLDER } from "../../os/secure_folder.ts";
 import { commandLine, shellQuote } from "../../os/shell_quote.ts";
 import { execScript, type RemoteExecutable, type RemoteLauncher } from "./remote_launcher.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
-import { SECURE_FOLDER } from "../../os/secure_folder.ts";
 
 /** An executable on this machine. */
 export interface Executable {

@@ -6,8 +6,8 @@
  */
 
 import { RELAY_MARK } from "../../net/relay_frames.ts";
-import { commandLine } from "../../os/shell_quote.ts";
 import { OWN_HOST_VARIABLE } from "../../net/tcp_client.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { closeInput, forwardInterrupt, type Launcher } from "./launcher.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
 

@@ -1,8 +1,4 @@
-/**
- * `mpcomm manager`: the group manager.
- *
- * @module
- */
+/** `mpcomm manager`: the group manager. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";

@@ -1,8 +1,4 @@
-/**
- * The metrics of `mpcomm manager`.
- *
- * @module
- */
+/** The metrics of `mpcomm manager`. */
 
 import { SERVER_METRICS } from "../../cli/common_metrics.ts";
 import { gauge, labeled, type Metrics } from "../../os/metrics.ts";

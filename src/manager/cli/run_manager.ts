@@ -1,9 +1,7 @@
-/**
- * Runs `mpcomm manager` and `mpcomm manager list`.
- *
- * @module
- */
+/** Runs `mpcomm manager` and `mpcomm manager list`. */
 
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import { formatTable } from "../../base/table.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
@@ -11,21 +9,19 @@ import { serve, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { resolveHost } from "../../net/resolve.ts";
-import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
-import { formatTable } from "../../base/table.ts";
-import { listLostInGroups, listMembers } from "../host/manager_client.ts";
-import {
-  type ManagerOptions as ManagerServerOptions,
-  ManagerServer,
-} from "../host/manager_server.ts";
-import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
 import {
   advertisedField,
   printReachability,
   warnAboutMalformed,
   warnIfExposed,
 } from "../../cli/warnings.ts";
+import { resolveHost } from "../../net/resolve.ts";
+import { listLostInGroups, listMembers } from "../host/manager_client.ts";
+import {
+  type ManagerOptions as ManagerServerOptions,
+  ManagerServer,
+} from "../host/manager_server.ts";
+import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
 
 export interface ManagerOptions extends SecretOptions, ServiceOptions, OutputOptions {

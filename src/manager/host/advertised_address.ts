@@ -3,10 +3,10 @@
  * machines can't reach it.
  */
 
+import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import { externalHosts, isOwnHost } from "../../net/own_addresses.ts";
 import { resolveHost } from "../../net/resolve.ts";
 import { openTcp } from "../../net/tcp_client.ts";
-import { type Address, formatAddress, isLoopback, isUnspecified } from "../../base/address.ts";
 import type { ManagerReply, Registrant } from "../wire/manager_messages.ts";
 
 /** The addresses at which the manager is reached, and at which it sees the process. */

@@ -1,6 +1,13 @@
 /** The client of the group manager: keeps a process registered, and reads the list of members. */
 
 import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
+import { type Authenticator, ClosedInHandshake, RejectedError } from "../../net/authenticator.ts";
+import { explainWrongServer } from "../../net/identify_server.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import { pause } from "../../os/pause.ts";
+import { parseGroupName, type ReportedView } from "../protocol/group_record.ts";
+import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
 import {
   decodeManagerReply,
   type LostMember,
@@ -10,19 +17,12 @@ import {
   type Registrant,
   type Report,
 } from "../wire/manager_messages.ts";
-import { parseGroupName, type ReportedView } from "../protocol/group_record.ts";
-import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
 import {
   findOutwardHost,
   isLocalManager,
   unreachableAdvice,
   withReachableAddresses,
 } from "./advertised_address.ts";
-import { type Authenticator, ClosedInHandshake, RejectedError } from "../../net/authenticator.ts";
-import { isOwnHost } from "../../net/own_addresses.ts";
-import { pause } from "../../os/pause.ts";
-import { connectTcp } from "../../net/tcp_client.ts";
-import { explainWrongServer } from "../../net/identify_server.ts";
 
 export type { Member };
 

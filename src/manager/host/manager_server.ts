@@ -1,13 +1,11 @@
-/**
- * The group manager: a TCP server around the registry of members.
- *
- * @module
- */
+/** The group manager: a TCP server around the registry of members. */
 
+import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
 import { parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
 import { type LeaseState, Registry } from "../protocol/registry.ts";
-import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
 import {
   decodeManagerRequest,
   lostMember,
@@ -20,8 +18,6 @@ import {
   type Report,
   type Visited,
 } from "../wire/manager_messages.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { type ServerCounters, TcpServer } from "../../net/tcp_server.ts";
 
 /**
  * A change to the list: `left` deregistered, `expired` missed its lease or was declared dead, and
@@ -70,9 +66,11 @@ export interface ManagerOptions {
    * @default {10000}
    */
   readonly leaseMs?: number;
-  /** Further processes get an error until one leaves. At most 1000, so that the list fits a frame.
+  /**
+   * Further processes get an error until one leaves. At most 1000, so that the list fits a frame.
    *
-   * @default {1000} */
+   * @default {1000}
+   */
   readonly maxMembers?: number;
   /**
    * A monotonic clock, in milliseconds.

@@ -4,14 +4,14 @@
  */
 
 import { dirname, join } from "node:path";
+import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
+import { array, type Check, nullable, oneOf, record, text } from "../../codec/validation.ts";
+import { externalHosts } from "../../net/own_addresses.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { fileReason } from "../../os/files.ts";
 import { inFolder } from "../../os/new_paths.ts";
-import { externalHosts } from "../../net/own_addresses.ts";
 import { ownBoot } from "../../os/process_identity.ts";
 import { stateFolder } from "../../os/state_folder.ts";
-import { type Address, isLoopback, isUnspecified } from "../../base/address.ts";
-import { array, type Check, nullable, oneOf, record, text } from "../../codec/validation.ts";
 import {
   isSameProcess,
   MAX_VIEWS,

@@ -83,8 +83,10 @@ const MAX_REPLACED = 64;
 const RENEWAL_MS: Millis = 1000;
 
 export interface RegistryOptions {
-  /** A member that hasn't renewed for this long is removed. Short leases reveal a crash early;
-   * long ones forgive a pause, and cost fewer messages. */
+  /**
+   * A member that hasn't renewed for this long is removed. Short leases reveal a crash early;
+   * long ones forgive a pause, and cost fewer messages.
+   */
   readonly leaseMs: Millis;
   /**
    * Further processes are rejected until one leaves; see `MAX_MEMBERS` in `manager_messages.ts`.
@@ -108,8 +110,10 @@ export interface RegistryOptions {
 export class Registry<R extends Registrant> {
   readonly #leaseMs: Millis;
   readonly #maxMembers: number;
-  /** By name, in order of registration. No two entries share a name, a UDP address or a control
-   * address. */
+  /**
+   * By name, in order of registration. No two entries share a name, a UDP address or a control
+   * address.
+   */
   readonly #entries = new Map<string, Entry<R>>();
   /** Peers and chat members whose lease has expired, by name, oldest first. */
   readonly #lost = new Map<string, R>();

@@ -2,19 +2,19 @@
  * The client with which `member status` and `member remove` query a group's members and manager.
  */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import { inputError } from "../../cli/exit_codes.ts";
 import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
 import { forgetMember, readList } from "../../manager/host/manager_client.ts";
 import {
   askMember,
   type MemberRequest,
   type MemberResult,
 } from "../../multicast/host/member_client.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import { GroupSurvey, type SurveyOptions, type Target } from "../host/group_survey.ts";
 import type { GroupOptions } from "./operator_options.ts";
 
@@ -30,9 +30,11 @@ export class GroupAdminClient {
   /** The processes in the members file or the manager's list. */
   readonly #targets: readonly Target[];
 
-  /** Reads the file or the manager's list.
+  /**
+   * Reads the file or the manager's list.
    *
-   * @throws {Error} if that fails. */
+   * @throws {Error} if that fails.
+   */
   static async open(options: Options, terminal: Terminal): Promise<GroupAdminClient> {
     const authenticator = await createAuthenticator(options, terminal);
     const targets = "members" in options
@@ -65,9 +67,11 @@ export class GroupAdminClient {
     });
   }
 
-  /** Makes the manager forget the lost processes of this name.
+  /**
+   * Makes the manager forget the lost processes of this name.
    *
-   * @throws {Error} if the manager doesn't answer. */
+   * @throws {Error} if the manager doesn't answer.
+   */
   async forget(name: string): Promise<ForgetResult> {
     const options = this.#options;
     if ("members" in options) return "unknown";

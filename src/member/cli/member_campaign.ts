@@ -17,8 +17,8 @@ import {
   type MemberSimulationOptions,
   noMemberCounts,
 } from "../simulator/member_options.ts";
-import { MemberSimulation, type MemberSimulationResult } from "../simulator/member_simulation.ts";
 import { plainMemberRun } from "../simulator/member_options.ts";
+import { MemberSimulation, type MemberSimulationResult } from "../simulator/member_simulation.ts";
 import { drawMemberRun } from "../simulator/member_swarm.ts";
 import { MEMBER_KNOBS, MEMBER_SIZES, type SimulateMemberOptions } from "./member_knobs.ts";
 

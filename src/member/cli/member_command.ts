@@ -7,10 +7,10 @@ import { defaulted, maybe, outputOptions, renamed, required, toggle } from "../.
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
 import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { name, word } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
-import { name, word } from "../../cli/values/keywords.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
 import type { MemberOptions } from "./run_member.ts";
 

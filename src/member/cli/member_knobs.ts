@@ -1,8 +1,4 @@
-/**
- * The options of `simulate member`.
- *
- * @module
- */
+/** The options of `simulate member`. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";

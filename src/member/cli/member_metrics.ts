@@ -1,9 +1,7 @@
-/**
- * The metrics of `mpcomm member`.
- */
+/** The metrics of `mpcomm member`. */
 
-import { gauge, type Metrics } from "../../os/metrics.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
+import { gauge, type Metrics } from "../../os/metrics.ts";
 import { type ProgramStats } from "../host/program_member.ts";
 
 export const MEMBER_METRICS: Metrics<ProgramStats> = {

@@ -1,8 +1,4 @@
-/**
- * `mpcomm member remove`: declares members dead.
- *
- * @module
- */
+/** `mpcomm member remove`: declares members dead. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";

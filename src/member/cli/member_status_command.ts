@@ -1,8 +1,4 @@
-/**
- * `mpcomm member status`: shows a running group.
- *
- * @module
- */
+/** `mpcomm member status`: shows a running group. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";

@@ -5,9 +5,9 @@ import { text } from "@optique/core/message";
 import type { InferValue } from "@optique/core/parser";
 import { defaulted, maybe, required } from "../../cli/options.ts";
 import { connectAddress } from "../../cli/values/address.ts";
+import { name } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
 import { duration } from "../../cli/values/quantities.ts";
-import { name } from "../../cli/values/keywords.ts";
 
 /** Either a manager and a group's name, or a members file. */
 export const groupOptions = or(

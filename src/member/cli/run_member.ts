@@ -1,6 +1,8 @@
 /** Runs `mpcomm member`. */
 
 import { hostname } from "node:os";
+import { type Address, formatAddress } from "../../base/address.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import { AUTHENTICATOR_METRICS } from "../../cli/common_metrics.ts";
 import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
@@ -9,16 +11,14 @@ import { serveMetrics, type ServiceOptions } from "../../cli/service.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { describeMalformed } from "../../cli/warnings.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { waitAtMost } from "../../os/pause.ts";
-import { type Address, formatAddress } from "../../base/address.ts";
-import type { Millis, Order } from "../../base/process.ts";
 import {
   listedGroup,
   registeredGroup,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/named_group_host.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { waitAtMost } from "../../os/pause.ts";
 import { type BootstrapPolicy, ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";

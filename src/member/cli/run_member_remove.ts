@@ -1,12 +1,12 @@
 /** Runs `mpcomm member remove`. */
 
+import type { Millis } from "../../base/process.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, UsageError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { nameList, printable } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { pause } from "../../os/pause.ts";
-import type { Millis } from "../../base/process.ts";
 import type { GroupSurvey } from "../host/group_survey.ts";
 import { GroupAdminClient } from "./group_admin_client.ts";
 import type { GroupOptions } from "./operator_options.ts";

@@ -1,13 +1,13 @@
 /** Runs `mpcomm member status`. */
 
+import { formatAddress } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { formatTable } from "../../base/table.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import { nameList, printable } from "../../cli/quote.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { formatAddress } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
-import { formatTable } from "../../base/table.ts";
 import type {
   Finding,
   GroupSurvey,

@@ -3,7 +3,6 @@
  */
 
 import type { Readable, Writable } from "node:stream";
-import { waitAtMost } from "../../os/pause.ts";
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Order } from "../../base/process.ts";
 import {
@@ -16,14 +15,15 @@ import type {
   Awaited,
   NamedGroupEvent,
 } from "../../multicast/protocol/discovery/named_group_events.ts";
+import { waitAtMost } from "../../os/pause.ts";
 import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import type { Channel, RequestHandler } from "./channel.ts";
 import { JsonChannel } from "./json_channel.ts";
-import { PersistentFault } from "./persistent_fault.ts";
 import { LogLimit } from "./log_limit.ts";
 import { MsgpackChannel } from "./msgpack_channel.ts";
+import { PersistentFault } from "./persistent_fault.ts";
 import { ProgramOutput } from "./program_output.ts";
 import { type Phase, ProgramReadiness, type Start } from "./program_readiness.ts";
 
@@ -72,15 +72,19 @@ export interface ProgramMemberOptions
   readonly keepsLog: boolean;
   /** @default {"always"} */
   readonly bootstrap?: BootstrapPolicy;
-  /** Whether this member is known to have been in the group in an earlier run.
+  /**
+   * Whether this member is known to have been in the group in an earlier run.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly hasRunBefore?: boolean;
   /** See `ProgramGroupOptions`. */
   readonly logBytes?: number;
-  /** How far a joiner's backlog may exceed its catch-up before the joiner fails.
+  /**
+   * How far a joiner's backlog may exceed its catch-up before the joiner fails.
    *
-   * @default {256 MiB} */
+   * @default {256 MiB}
+   */
   readonly catchUpSlackBytes?: number;
   readonly format: ChannelFormat;
   /** The stream of requests from the program. */

@@ -9,11 +9,11 @@
 import type { Millis } from "../../base/process.ts";
 import type { Application, RestoreResult } from "../../multicast/protocol/discovery/application.ts";
 import { NamedGroup } from "../../multicast/protocol/discovery/named_group.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../../multicast/protocol/discovery/named_group_options.ts";
-import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { GroupStats } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import { describeDivergence, describeUnmerged } from "./divergence.ts";
@@ -168,8 +168,10 @@ export class ProgramGroup extends NamedGroup {
     return this.isSnapshotOverdue && this.logBytes >= this.logBytesMax;
   }
 
-  /** Whether another member is known to have the state: it isn't a joiner of this view, or it has
-   * multicast something since. */
+  /**
+   * Whether another member is known to have the state: it isn't a joiner of this view, or it has
+   * multicast something since.
+   */
   get hasOtherCopy(): boolean {
     const joiners = this.view?.joiners ?? [];
     return this.members.some(({ id }, position) =>

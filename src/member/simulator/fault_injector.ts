@@ -2,8 +2,8 @@
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { PartitionMode } from "../../simulation/simulator/faults.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
+import type { PartitionMode } from "../../simulation/simulator/faults.ts";
 import type { Deployment } from "./deployment.ts";
 import { closeConnections } from "./liveness_connections.ts";
 import type { Machine } from "./machine_network.ts";

@@ -1,8 +1,4 @@
-/**
- * The machines of a simulated group, their addresses, and the firewalls between them.
- *
- * @module
- */
+/** The machines of a simulated group, their addresses, and the firewalls between them. */
 
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";

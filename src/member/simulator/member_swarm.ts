@@ -37,8 +37,10 @@ const PROFILES = [
 
 type Profile = typeof PROFILES[number][0];
 
-/** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can express them exactly. */
+/**
+ * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
+ * command line can express them exactly.
+ */
 export function drawMemberRun(seed: number): MemberSimulationOptions {
   const random = new Random([seed, STREAM]);
   const isOn = (probability = 0.5) => random.chance(probability);

@@ -1,6 +1,12 @@
 /** The state that the components of a simulated group share. */
 
+import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
+import type {
+  Contact,
+  NamedGroupEvent,
+} from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type {
   Ending,
@@ -8,13 +14,7 @@ import type {
   ProcessNumber,
   UntimedEvent,
 } from "../history/member_history.ts";
-import type {
-  Contact,
-  NamedGroupEvent,
-} from "../../multicast/protocol/discovery/named_group_events.ts";
-import type { Millis } from "../../base/process.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
-import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
 import type { Machine, MachineNetwork } from "./machine_network.ts";
 import type { MemberCounts, MemberSimulationOptions } from "./member_options.ts";
 import type { DatagramCodecClass, MemberParts } from "./member_parts.ts";

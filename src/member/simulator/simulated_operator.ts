@@ -29,8 +29,10 @@ export function awaitedNames(process: SimulatedMember): readonly string[] {
   return isStuck && reason !== "admission" ? waitingFor : [];
 }
 
-/** Removes the members that `stuck` waits for, at every process that can be reached from its machine.
- * Returns whether any of them accepted a removal. */
+/**
+ * Removes the members that `stuck` waits for, at every process that can be reached from its machine.
+ * Returns whether any of them accepted a removal.
+ */
 export function removeAwaited(
   world: MemberWorld<SimulatedMember>,
   stuck: SimulatedMember,

@@ -1,8 +1,4 @@
-/**
- * A replicated program whose state is the list of all messages delivered to it.
- *
- * @module
- */
+/** A replicated program whose state is the list of all messages delivered to it. */
 
 import type { Millis } from "../../base/process.ts";
 import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_group_events.ts";

@@ -1,7 +1,7 @@
 /** Encodes a replica's state: a length-prefixed msgpack header, then the snapshot, then the log. */
 
-import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { HEADER_BYTES, readFrameLength, writeFrameLength } from "../../codec/framing.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import {
   array,
   boolean,

@@ -13,8 +13,8 @@
  * Hadzilacos and Toueg 1994, section 4.
  */
 
-import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
+import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkAgreement(index: MessageIndex): Verdict {

@@ -24,9 +24,9 @@
  * Hadzilacos and Toueg 1994, section 3.3; Lamport 1978, section 1.
  */
 
+import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 import { checkFifoFor } from "./fifo.ts";
 import { holdsUnless, type Verdict, violated } from "./verdict.ts";
-import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
 /**
  * Takes O(N·D) time for N processes and D deliveries.

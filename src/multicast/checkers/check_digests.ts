@@ -19,9 +19,12 @@
  * ```
  */
 
+import type { ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { DigestDelivery, DigestSummary } from "../../history/delivery_digest.ts";
-import type { ProcessId } from "../../base/process.ts";
+import type { Sighting } from "../history/message_index.ts";
+import type { CheckResult } from "./check_run.ts";
+import { checkDigestAgreement } from "./digest_agreement.ts";
 import {
   areDuplicatesKnown,
   deliveries,
@@ -34,8 +37,6 @@ import {
   missingProcess,
   range,
 } from "./digest_run.ts";
-import type { CheckResult } from "./check_run.ts";
-import { checkDigestAgreement } from "./digest_agreement.ts";
 import {
   exceptUnseen,
   holds,
@@ -47,7 +48,6 @@ import {
   violated,
   violatedBy,
 } from "./verdict.ts";
-import type { Sighting } from "../history/message_index.ts";
 
 const NO_LOGS = "no logs were kept";
 

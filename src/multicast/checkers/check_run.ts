@@ -18,6 +18,13 @@
 import type { ProcessId } from "../../base/process.ts";
 import type { LatencyOf, Run } from "../../history/run.ts";
 import type { ViewChanges } from "../../history/view_changes.ts";
+import {
+  deliveredPerSecond,
+  latencies,
+  type Percentiles,
+  percentiles,
+} from "../history/latencies.ts";
+import { MessageIndex } from "../history/message_index.ts";
 import { checkAgreement } from "./agreement.ts";
 import { checkCausal } from "./causal.ts";
 import { checkClock } from "./clock.ts";
@@ -27,15 +34,8 @@ import { measure, type Measures } from "./measures.ts";
 import { checkPrefix } from "./prefix.ts";
 import { checkTotal } from "./total.ts";
 import { checkValidity } from "./validity.ts";
-import { checkViews } from "./views.ts";
 import { exceptUnseen, type Property, type Verdict } from "./verdict.ts";
-import {
-  deliveredPerSecond,
-  latencies,
-  type Percentiles,
-  percentiles,
-} from "../history/latencies.ts";
-import { MessageIndex } from "../history/message_index.ts";
+import { checkViews } from "./views.ts";
 
 export type { LatencyOf, Percentiles };
 

@@ -5,9 +5,9 @@
  * *incomplete* process may have continued.
  */
 
+import type { ProcessId } from "../../base/process.ts";
 import { sumBy } from "../../base/sum.ts";
 import type { DigestSummary, SenderSummary } from "../../history/delivery_digest.ts";
-import type { ProcessId } from "../../base/process.ts";
 
 /** The checkers' input if there are no journals. */
 export interface DigestRun {

@@ -16,8 +16,8 @@
  */
 
 import type { ProcessId } from "../../base/process.ts";
-import { holdsUnless, inconclusive, type Property, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
+import { holdsUnless, inconclusive, type Property, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkFifo(index: MessageIndex): Verdict {

@@ -12,8 +12,8 @@
 import { sum } from "../../base/sum.ts";
 import { MULTICAST } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
-import { countInversions, countMoved } from "./displacement.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
+import { countInversions, countMoved } from "./displacement.ts";
 
 /** All measures are counts, and 0 means no disorder. */
 export interface Measures {
@@ -23,8 +23,10 @@ export interface Measures {
   messages: number;
   /** The length of the longest delivery log, duplicates included. */
   rounds: number;
-  /** Rounds in which at least one compared process delivered something different. A log that has
-   * ended delivers nothing, which counts as different. */
+  /**
+   * Rounds in which at least one compared process delivered something different. A log that has
+   * ended delivers nothing, which counts as different.
+   */
   roundsOutOfOrder: number;
   /**
    * Pairs of a multicast message and a compared process that never delivered it. A message doesn't
@@ -38,11 +40,15 @@ export interface Measures {
   pending: number;
   /** Deliveries of messages that the process had already delivered. */
   duplicated: number;
-  /** Against the reference log: how many messages would have to be removed from each other log for
-   * the rest to be in the reference's order. Summed over the logs; only common messages count. */
+  /**
+   * Against the reference log: how many messages would have to be removed from each other log for
+   * the rest to be in the reference's order. Summed over the logs; only common messages count.
+   */
   moved: number;
-  /** Against the reference log: pairs of common messages in the opposite order, summed over the
-   * logs. */
+  /**
+   * Against the reference log: pairs of common messages in the opposite order, summed over the
+   * logs.
+   */
   inversions: number;
 }
 

@@ -6,9 +6,9 @@
  * periods and the bound.
  */
 
-import type { Run } from "../../history/run.ts";
-import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import { DELIVER, type JournalColumns, MULTICAST } from "../../history/journal.ts";
+import type { Run } from "../../history/run.ts";
 import type { Sighting } from "../history/message_index.ts";
 import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 
@@ -19,9 +19,11 @@ export interface PaceViolation {
   readonly sightings: Sighting[];
 }
 
-/** Returns the first violation of the bounds, or null.
+/**
+ * Returns the first violation of the bounds, or null.
  *
- * @param isReliable Whether every message has to be delivered. */
+ * @param isReliable Whether every message has to be delivered.
+ */
 export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): PaceViolation | null {
   if (bounds.calms.every(({ from, to }) => to - from <= bounds.longestMs)) return null;
   const columns = [...run.journals].map(([process, journal]) => ({

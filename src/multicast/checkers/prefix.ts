@@ -6,8 +6,8 @@
  * journal may have lost a line in the middle, so a difference there makes the verdict inconclusive.
  */
 
-import { holdsUnless, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex, Sighting } from "../history/message_index.ts";
+import { holdsUnless, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkPrefix(index: MessageIndex): Verdict {

@@ -9,8 +9,8 @@
  * Hadzilacos and Toueg 1994, section 3.4.
  */
 
-import { holds, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
+import { holds, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time, or O(N·D) after a violation, for N processes and D deliveries. */
 export function checkTotal(index: MessageIndex): Verdict {

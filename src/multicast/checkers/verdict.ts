@@ -11,8 +11,8 @@
  * ```
  */
 
-import type { Sighting } from "../history/message_index.ts";
 import type { ProcessId } from "../../base/process.ts";
+import type { Sighting } from "../history/message_index.ts";
 
 /** The properties, in reporting order. */
 export const PROPERTIES = [
@@ -44,8 +44,10 @@ export interface Witness {
    */
   readonly sentence: string;
   readonly processes: number[];
-  /** Counted from 0 in the process's delivery log, including duplicates; -1: never delivered. For
-   * `clock`, counted from 0 among all events of the process's journal. */
+  /**
+   * Counted from 0 in the process's delivery log, including duplicates; -1: never delivered. For
+   * `clock`, counted from 0 among all events of the process's journal.
+   */
   readonly positions: number[];
   /** "0:17" is message 17 of process 0. */
   readonly messages: string[];

@@ -3,12 +3,12 @@
  * recovery time.
  */
 
-import { formatBitRate } from "../../cli/values/bit_rate.ts";
-import { formatDuration, formatPercentage } from "../../os/parse_quantity.ts";
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis } from "../../base/process.ts";
-import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
+import { formatBitRate } from "../../cli/values/bit_rate.ts";
+import { formatDuration, formatPercentage } from "../../os/parse_quantity.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
+import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   bandwidthDelayBytes,
   type PathMeasures,

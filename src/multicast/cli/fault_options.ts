@@ -5,6 +5,8 @@ import { map, multiple } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
+import type { FaultPlan, PlannedFault } from "../../base/fault_plan.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, renamed } from "../../cli/options.ts";
 import {
@@ -14,10 +16,8 @@ import {
   plannedIntervals,
   plannedMoments,
 } from "../../cli/values/fault_plan.ts";
-import { type DurationRange, formatDuration } from "../../os/parse_quantity.ts";
 import { duration } from "../../cli/values/quantities.ts";
-import type { FaultPlan, PlannedFault } from "../../base/fault_plan.ts";
-import type { Millis, Order } from "../../base/process.ts";
+import { type DurationRange, formatDuration } from "../../os/parse_quantity.ts";
 import { FAILURE_TIMEOUT_MS, isPlanned, plannedMs } from "../host/fault_player.ts";
 
 /** A fault plan and the failure detector's timeout. */

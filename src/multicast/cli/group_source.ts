@@ -3,14 +3,14 @@
  * listen address.
  */
 
+import type { Address } from "../../base/address.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { Warn } from "../../cli/config_files/config_file.ts";
 import { nameList } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { warnIfBoundToLoopback, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import type { Address } from "../../base/address.ts";
 import type { GroupSource } from "../host/named_group_host.ts";
 
 /** Returns a group whose members register with a manager. */

@@ -1,9 +1,10 @@
 /** Builds a report from the checked runs of ordered multicast. */
 
-import { describeClockJump, describeOverflow } from "../../report/run_table.ts";
+import { nameList } from "../../cli/quote.ts";
 import { formatMillis } from "../../report/model/event_text.ts";
 import { capitalize, counted, describeSize } from "../../report/model/formats.ts";
 import { describeCosts } from "../../report/model/view_change_text.ts";
+import { describeBottleneck } from "../../report/path_text.ts";
 import {
   type OrderReport,
   type Provenance,
@@ -14,16 +15,15 @@ import {
   type ReportedVerdict,
 } from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES, type RunEvent, runTitle } from "../../report/run_event.ts";
-import { describeBottleneck } from "../../report/path_text.ts";
+import { describeClockJump, describeOverflow } from "../../report/run_table.ts";
 import { describeViews } from "../../report/view_text.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Witness } from "../checkers/verdict.ts";
-import { orderReport, type OrderSource } from "../report/order_report.ts";
 import { withCommonFloor } from "../report/latency_report.ts";
+import { orderReport, type OrderSource } from "../report/order_report.ts";
 import { summarizeRuns } from "../report/run_summary.ts";
-import type { RunResult } from "./run_verdicts.ts";
 import { explainName } from "./message_names.ts";
-import { nameList } from "../../cli/quote.ts";
+import type { RunResult } from "./run_verdicts.ts";
 
 /** The maximum number of processes named in one sentence. */
 const MAX_NAMED = 5;

@@ -1,12 +1,12 @@
 /** The campaign plan of `simulate order`. */
 
-import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { inputError } from "../../cli/exit_codes.ts";
-import type { Warn } from "../../cli/config_files/config_file.ts";
-import { loadTopology } from "../../cli/topology_file.ts";
-import { createTopology, regionOf, type Topology } from "../../net/emulation/topology.ts";
 import type { CoveragePoint } from "../../base/coverage.ts";
 import type { Order } from "../../base/process.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
+import { inputError } from "../../cli/exit_codes.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { loadTopology } from "../../cli/topology_file.ts";
+import { createTopology, regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { counted } from "../../report/model/formats.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type {
@@ -18,16 +18,18 @@ import type {
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { replayCommand } from "../../simulation/cli/replay_command.ts";
-import { serveRuns } from "../../simulation/cli/run_worker.ts";
-import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
-import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
+import { serveRuns } from "../../simulation/cli/run_worker.ts";
+import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import type { SavedTopology } from "../../simulation/host/trace_file.ts";
+import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import { promised } from "../checkers/check_run.ts";
 import type { Property } from "../checkers/verdict.ts";
-import { ORDER_COSTS } from "../simulator/order_costs.ts";
 import { requiredCoverage } from "../protocol/coverage.ts";
 import { type Bug, ORDER_BUGS } from "../simulator/order_bugs.ts";
+import { ORDER_COSTS } from "../simulator/order_costs.ts";
+import { planEndMs } from "../simulator/order_faults.ts";
+import { OrderSimulation } from "../simulator/order_simulation.ts";
 import {
   noOrderCounts,
   type OrderCounts,
@@ -35,12 +37,9 @@ import {
   type OrderSimulationResult,
   withoutLimits,
 } from "../simulator/order_simulation_options.ts";
-import { planEndMs } from "../simulator/order_faults.ts";
-import { OrderSimulation } from "../simulator/order_simulation.ts";
 import { drawOrderRun } from "../simulator/order_swarm.ts";
-import { explainNameOnce } from "./message_names.ts";
 import { checkSimulation } from "./check_simulation.ts";
-import { saveSimulation } from "./save_simulation.ts";
+import { explainNameOnce } from "./message_names.ts";
 import {
   checkPlans,
   defaultMessageCount,
@@ -49,6 +48,7 @@ import {
   plainOrderRun,
   type SimulateOrderOptions,
 } from "./order_knobs.ts";
+import { saveSimulation } from "./save_simulation.ts";
 
 export type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 

@@ -1,21 +1,17 @@
-/**
- * The options of `simulate order`.
- *
- * @module
- */
+/** The options of `simulate order`. */
 
 import { merge, object } from "@optique/core/constructs";
 import { map } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
+import type { PlannedFault } from "../../base/fault_plan.ts";
+import { type Order, ORDERS } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { maybe, outputOptions } from "../../cli/options.ts";
 import { checkPlan } from "../../cli/values/fault_plan.ts";
+import { keywordList } from "../../cli/values/keywords.ts";
 import { order } from "../../cli/values/order.ts";
 import { directory, file } from "../../cli/values/path.ts";
 import { topology } from "../../cli/values/topology.ts";
-import { keywordList } from "../../cli/values/keywords.ts";
-import type { PlannedFault } from "../../base/fault_plan.ts";
-import { type Order, ORDERS } from "../../base/process.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import {

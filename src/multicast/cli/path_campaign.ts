@@ -1,13 +1,13 @@
 /** The campaign plan of `simulate path`. */
 
+import { formatTable } from "../../base/table.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { formatTable } from "../../base/table.ts";
+import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
-import { formatBitRate } from "../../cli/values/bit_rate.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { PATH_COSTS } from "../simulator/path_measures.ts";
 import {

@@ -1,14 +1,10 @@
-/**
- * The options of `simulate path`.
- *
- * @module
- */
+/** The options of `simulate path`. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
+import type { Order } from "../../base/process.ts";
 import { maybe, outputOptions, toggle } from "../../cli/options.ts";
 import { order } from "../../cli/values/order.ts";
-import type { Order } from "../../base/process.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";

@@ -1,10 +1,10 @@
 /** Prevents commands from overwriting their own input logs, or logs that mpcomm didn't write. */
 
-import { isRunFile } from "../host/log_directory.ts";
+import type { Order } from "../../base/process.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import type { Order } from "../../base/process.ts";
 import { makeOutputFolder } from "../../report/cli/write_report.ts";
+import { isRunFile } from "../host/log_directory.ts";
 import { checkRunFolder } from "../host/run_folder.ts";
 
 /**

@@ -1,17 +1,18 @@
 /** Checks runs and formats the results. */
 
-import { nameList, printable } from "../../cli/quote.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { findBottleneck, type RunPath } from "../../base/path_state.ts";
 import { plural } from "../../base/plural.ts";
 import { ORDERS } from "../../base/process.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
+import { nameList, printable } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import {
   PROMISED_PROPERTIES,
   type PromisedProperty,
   REPORTED_PROPERTIES,
   type RunEvent,
 } from "../../report/run_event.ts";
+import type { DigestCheckResult } from "../checkers/check_digests.ts";
 import {
   type CheckResult,
   checkRun,
@@ -20,12 +21,11 @@ import {
   type Percentiles,
   promised,
 } from "../checkers/check_run.ts";
-import type { DigestCheckResult } from "../checkers/check_digests.ts";
-import { allInconclusive, type Property, type Verdict, type Witness } from "../checkers/verdict.ts";
 import { verdictsWithLogNames, withLogNames } from "../checkers/log_names.ts";
+import { mostMulticast } from "../checkers/measures.ts";
+import { allInconclusive, type Property, type Verdict, type Witness } from "../checkers/verdict.ts";
 import { listKinds, type LoggedRun } from "../host/log_directory.ts";
 import { explainNameOnce } from "./message_names.ts";
-import { mostMulticast } from "../checkers/measures.ts";
 
 /** The result of checking a run, from its journals or from digests. */
 export type RunResult = CheckResult | DigestCheckResult;

@@ -1,42 +1,42 @@
 /** Saves the run that a campaign of ordered multicasts selects, as logs and a report. */
 
-import { commandLine } from "../../os/shell_quote.ts";
+import { assert } from "../../base/assert.ts";
 import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD } from "../../cli/version.ts";
 import { leastDelayMs } from "../../net/emulation/link_spec.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
-import { assert } from "../../base/assert.ts";
-import { writeReport } from "../../report/cli/write_report.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { isDemanded } from "../../report/checked_properties.ts";
+import { writeReport } from "../../report/cli/write_report.ts";
+import { grouped } from "../../report/model/event_text.ts";
 import type { OrderReport, ReportData, ReportedVerdict } from "../../report/report_data.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
-import { grouped } from "../../report/model/event_text.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
-import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
+import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
 import {
   bugFacts,
   describeOutcome,
   formatRunCounts,
 } from "../../simulation/cli/simulation_report.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
-import { minimalArgs } from "../../simulation/cli/run_command_line.ts";
+import { runInSlices, Yielder } from "../../simulation/cli/yielder.ts";
 import { checkRun } from "../checkers/check_run.ts";
 import { checkPace } from "../checkers/pace.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { RunNotes } from "../host/log_directory.ts";
 import { writeRun } from "../host/run_folder.ts";
 import { NetworkRecorder } from "../simulator/network_recorder.ts";
+import { OrderSimulation } from "../simulator/order_simulation.ts";
 import type {
   OrderCounts,
   OrderSimulationOptions,
   OrderSimulationResult,
 } from "../simulator/order_simulation_options.ts";
-import { OrderSimulation } from "../simulator/order_simulation.ts";
-import { runEvent } from "./run_verdicts.ts";
 import { multicastReport, type ReportableRun, reportRun } from "./multicast_report.ts";
+import { runEvent } from "./run_verdicts.ts";
 
 type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 

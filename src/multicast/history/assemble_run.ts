@@ -5,13 +5,13 @@
  * truncated, or has unreadable lines or unknown kinds of events.
  */
 
+import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../base/process.ts";
 import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
 import type { Problem } from "../../history/json_lines.ts";
 import type { RunMark } from "../../history/parse_log.ts";
 import { type ProcessKey, type ProcessKeys, tooManyProcesses } from "../../history/process_keys.ts";
 import { parseRunFacts, type RunFacts } from "../../history/run.ts";
 import { renumberView } from "../../history/view_lines.ts";
-import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../base/process.ts";
 import { countUnknownEvents, listKinds, mayHideMessages, SUPPORTED_KINDS } from "./event_kinds.ts";
 import type { LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
 import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";

@@ -1,7 +1,7 @@
 /** Builds network traces that record only faults, not individual messages. */
 
-import type { NetworkTrace, TracedFault } from "../../history/network_trace.ts";
 import type { ProcessId } from "../../base/process.ts";
+import type { NetworkTrace, TracedFault } from "../../history/network_trace.ts";
 
 /** Returns a trace with only these faults, or null if the list is empty. */
 export function faultTrace(faults: readonly TracedFault[]): NetworkTrace | null {

@@ -1,18 +1,14 @@
-/**
- * Finds the runs in the logs of a folder.
- *
- * @module
- */
+/** Finds the runs in the logs of a folder. */
 
+import { MAX_LOGGED_PROCESSES } from "../../base/process.ts";
+import { sumBy } from "../../base/sum.ts";
 import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
 import type { RunMark } from "../../history/parse_log.ts";
 import { type ProcessKey, toKey, tooManyProcesses } from "../../history/process_keys.ts";
-import { MAX_LOGGED_PROCESSES } from "../../base/process.ts";
-import { sumBy } from "../../base/sum.ts";
 import { assembleRun, mentionedProcesses } from "./assemble_run.ts";
 import { countUnknownEvents, EXPECTED_FORMAT } from "./event_kinds.ts";
-import { createOwnerFinder } from "./log_owner.ts";
 import type { LogFile, LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
+import { createOwnerFinder } from "./log_owner.ts";
 import { splitRuns } from "./repeated_runs.ts";
 
 /**

@@ -5,11 +5,11 @@
  * in that view may stop at any point. If it rejoins, it gets the missed messages by state transfer.
  */
 
-import type { ViewChanges } from "../../history/view_changes.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Departure, ViewRecord } from "../../base/view_record.ts";
 import type { Journal } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
+import type { ViewChanges } from "../../history/view_changes.ts";
 import { measureViewWaits } from "../../history/view_waits.ts";
 
 /** A view, combined from its members' records. */

@@ -42,8 +42,10 @@ export function latencies(index: MessageIndex, of: LatencyOf): Float64Array {
   return latencyMs.filter((ms, m) => deliveries[m]! >= wanted && !Number.isNaN(ms));
 }
 
-/** Visits a process's first deliveries, each with the milliseconds since its multicast; NaN if
- * either time is unknown. */
+/**
+ * Visits a process's first deliveries, each with the milliseconds since its multicast; NaN if
+ * either time is unknown.
+ */
 export function eachDelivery(
   { columns, messages, events }: DeliveryLog,
   index: MessageIndex,

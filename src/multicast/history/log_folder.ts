@@ -1,15 +1,11 @@
-/**
- * The types that describe a folder of logs and the runs found in it.
- *
- * @module
- */
+/** The types that describe a folder of logs and the runs found in it. */
 
+import { type ProcessId } from "../../base/process.ts";
 import { Journal } from "../../history/journal.ts";
 import type { Problem } from "../../history/json_lines.ts";
 import type { ParsedLog, RunMark } from "../../history/parse_log.ts";
 import { type ProcessKey, type ProcessKeys } from "../../history/process_keys.ts";
 import type { LatencyOf, Run } from "../../history/run.ts";
-import { type ProcessId } from "../../base/process.ts";
 import { type KindCounts } from "./event_kinds.ts";
 import type { RunNotes } from "./run_notes.ts";
 

@@ -4,8 +4,8 @@
  * Logs may number processes from 0 or from 1, or identify them by name, port or anything else.
  */
 
-import type { ProcessKey } from "../../history/process_keys.ts";
 import type { ProcessId } from "../../base/process.ts";
+import type { ProcessKey } from "../../history/process_keys.ts";
 
 /** The numbering of a group's processes. */
 export interface GroupNumbers {

@@ -5,9 +5,9 @@
  * The file is untrusted. Invalid fields are treated as absent.
  */
 
-import { isIntegerIn, isObject, isTime, type JsonObject } from "../../history/json_values.ts";
 import { PATH_LIMITS, type PathLimit, type RunPath } from "../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import { isIntegerIn, isObject, isTime, type JsonObject } from "../../history/json_values.ts";
 
 const MAX_MESSAGES = 10_000_000;
 const MAX_NAME_LENGTH = 128;

@@ -3,9 +3,9 @@
  * its kernel proves, and the predecessor that it replaces.
  */
 
-import type { Authenticator } from "../../net/authenticator.ts";
 import { formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import type { Contact } from "../protocol/discovery/named_group_events.ts";
 import type { MemberRequest } from "../wire/member_requests.ts";
 import { askMember, type MemberResult } from "./member_client.ts";

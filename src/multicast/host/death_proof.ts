@@ -3,11 +3,11 @@
  * connection is no proof: a firewall, NAT or proxy can produce it.
  */
 
-import { isOwnHost } from "../../net/own_addresses.ts";
-import { isFromOtherBoot, processState } from "../../os/process_identity.ts";
-import { isIP } from "../../net/resolve.ts";
 import { type Address, isLoopback } from "../../base/address.ts";
 import type { LostMember } from "../../manager/wire/manager_messages.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { isIP } from "../../net/resolve.ts";
+import { isFromOtherBoot, processState } from "../../os/process_identity.ts";
 
 /**
  * Returns whether the process has certainly exited.

@@ -3,16 +3,16 @@
  * each view. Every view has its own run number.
  */
 
-import { ByteBlocks } from "../../codec/byte_blocks.ts";
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import { ByteBlocks } from "../../codec/byte_blocks.ts";
 import { PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import type { DatagramCounts } from "../../net/datagram_socket.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { GroupStats } from "../protocol/views/group_stats.ts";
-import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
+import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "../wire/view_messages.ts";

@@ -8,13 +8,6 @@
 
 import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
 import {
-  type ControlReply,
-  type ControlRequest,
-  decodeControlReply,
-} from "../wire/control_messages.ts";
-import type { LostMember, ProcessDetails } from "../../manager/wire/manager_messages.ts";
-import { isProvenDead } from "./death_proof.ts";
-import {
   askToForget,
   type MemberList,
   readList,
@@ -22,16 +15,23 @@ import {
   type RegistrationState,
   retryWhileUnavailable,
 } from "../../manager/host/manager_client.ts";
-import { isOwnHost } from "../../net/own_addresses.ts";
-import { ownIdentity } from "../../os/process_identity.ts";
-import { resolveHost } from "../../net/resolve.ts";
 import { isSameProcess } from "../../manager/protocol/group_record.ts";
-import type { View } from "../protocol/views/view.ts";
+import type { LostMember, ProcessDetails } from "../../manager/wire/manager_messages.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { resolveHost } from "../../net/resolve.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
+import { ownIdentity } from "../../os/process_identity.ts";
 import type { Contact } from "../protocol/discovery/named_group_events.ts";
+import type { View } from "../protocol/views/view.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  decodeControlReply,
+} from "../wire/control_messages.ts";
+import { isProvenDead } from "./death_proof.ts";
 
 /** The polling interval while the member is looking for its group. */
 const READ_EVERY_MS = 500;

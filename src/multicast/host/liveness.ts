@@ -18,8 +18,11 @@
 import type { Address } from "../../base/address.ts";
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
-import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
 import { pause, waitAtMost } from "../../os/pause.ts";
 import {
   hasExited,
@@ -27,9 +30,6 @@ import {
   type ProcessIdentity,
   processState,
 } from "../../os/process_identity.ts";
-import { connectTcp } from "../../net/tcp_client.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { TcpServer } from "../../net/tcp_server.ts";
 import { isSameMember, type Member } from "../protocol/views/view.ts";
 import {
   decodeHere,
@@ -199,8 +199,10 @@ export class LivenessMonitor {
 class LivenessConnection {
   readonly #options: LivenessOptions;
   readonly #closing = new AbortController();
-  /** The member's identity, if the local kernel has shown that process running. An equal scope isn't
-   * enough: virtual machines restored from one snapshot have the same boot ID. */
+  /**
+   * The member's identity, if the local kernel has shown that process running. An equal scope isn't
+   * enough: virtual machines restored from one snapshot have the same boot ID.
+   */
   #localIdentity: ProcessIdentity | null = null;
   /** The member's identity, on whichever machine it runs. */
   #identity: ProcessIdentity | undefined;

@@ -1,8 +1,4 @@
-/**
- * Recognizes logs that have an unusual name or format, so that they aren't skipped silently.
- *
- * @module
- */
+/** Recognizes logs that have an unusual name or format, so that they aren't skipped silently. */
 
 import { parseLog } from "../../history/parse_log.ts";
 import { ProcessKeys } from "../../history/process_keys.ts";

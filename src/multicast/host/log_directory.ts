@@ -4,16 +4,16 @@
  * names, and no `run.json`.
  */
 
-import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
+import { ORDERS, type ProcessId } from "../../base/process.ts";
 import { MAX_PROCESSES, type Problem } from "../../history/json_lines.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
+import { type ParsedLog, parseLog } from "../../history/parse_log.ts";
 import { ProcessKeys } from "../../history/process_keys.ts";
 import { fileReason } from "../../os/files.ts";
 import { asUtf8, decodeText } from "../../os/text_source.ts";
 import { isTransient, unlessTransient } from "../../os/transient_error.ts";
-import { ORDERS, type ProcessId } from "../../base/process.ts";
-import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
 import { findRuns } from "../history/find_runs.ts";
+import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
 import { looksLikeLog } from "./log_detection.ts";

@@ -1,10 +1,10 @@
 /** Determines the listen address and the advertised address of a member of a named group. */
 
+import { type Address, isUnspecified } from "../../base/address.ts";
+import { defaultListenAddress, type Retry } from "../../manager/host/manager_client.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { isIP } from "../../net/resolve.ts";
-import { type Address, isUnspecified } from "../../base/address.ts";
-import { defaultListenAddress, type Retry } from "../../manager/host/manager_client.ts";
 
 /** A member of a static group. */
 export interface ListedMember {

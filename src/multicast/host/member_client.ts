@@ -1,15 +1,11 @@
-/**
- * Sends a request to a member of a named group.
- *
- * @module
- */
+/** Sends a request to a member of a named group. */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import { type Authenticator, RejectedError } from "../../net/authenticator.ts";
 import { connectTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { shortReason } from "../../net/tcp_errors.ts";
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
 import {
   decodeMemberReply,
   type MemberReply,

@@ -4,6 +4,7 @@ import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/a
 import { fnv1a } from "../../base/fnv.ts";
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import { type Retry, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import {
   largerDatagramBytes,
   loopbackDatagramBytes,
@@ -12,19 +13,19 @@ import {
 import type { DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { pause, waitAtMost } from "../../os/pause.ts";
 import { resolveHost } from "../../net/resolve.ts";
+import { pause, waitAtMost } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
-import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
-import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import { GroupNumbers } from "../protocol/discovery/group_numbers.ts";
 import { MemberRoutes } from "../protocol/discovery/member_routes.ts";
 import type { NamedGroup } from "../protocol/discovery/named_group.ts";
+import type { Contact, FormerMember, Presence } from "../protocol/discovery/named_group_events.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../protocol/discovery/named_group_options.ts";
-import type { Contact, FormerMember, Presence } from "../protocol/discovery/named_group_events.ts";
+import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
+import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
@@ -33,8 +34,8 @@ import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { encodeViewMessage, MAX_MEMBER_HOST } from "../wire/view_messages.ts";
 import { DeathNotices } from "./death_notices.ts";
 import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
+import { type GroupList, GroupRegistration } from "./group_registration.ts";
 import { LivenessMonitor } from "./liveness.ts";
-import { type Retry, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import {
   type AddressOptions,
   advertisedAddress,
@@ -45,7 +46,6 @@ import {
   listenAddress,
 } from "./member_address.ts";
 import { answerRequest } from "./member_server.ts";
-import { type GroupList, GroupRegistration } from "./group_registration.ts";
 
 export type { FormerMember, GroupSource, ListedMember, Presence };
 
@@ -94,9 +94,11 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
    * @default {false}
    */
   readonly isStrict?: boolean;
-  /** Whether to declare an unreachable process of the same name dead, instead of waiting for it.
+  /**
+   * Whether to declare an unreachable process of the same name dead, instead of waiting for it.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly replace?: boolean | undefined;
   /** Aborts {@linkcode NamedGroupHost.open} while it waits for the manager. */
   readonly signal?: AbortSignal | undefined;

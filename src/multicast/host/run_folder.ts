@@ -10,6 +10,7 @@
  * events (for example, because its processes were busy) replaces nothing.
  */
 
+import type { Millis, Order } from "../../base/process.ts";
 import type { Journal } from "../../history/journal.ts";
 import { formatJournal } from "../../history/json_lines.ts";
 import { isObject, type JsonObject, parseObject } from "../../history/json_values.ts";
@@ -17,7 +18,6 @@ import type { NetworkTrace } from "../../history/network_trace.ts";
 import { formatRunFacts, type RunFacts } from "../../history/run.ts";
 import { readBoundedFile, writeChunks } from "../../os/files.ts";
 import { pause } from "../../os/pause.ts";
-import type { Millis, Order } from "../../base/process.ts";
 import { TransientError, unlessTransient } from "../../os/transient_error.ts";
 import { haveChanged } from "../history/group_views.ts";
 import { formatNetworkTrace } from "../history/network_trace_file.ts";

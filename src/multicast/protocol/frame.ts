@@ -79,8 +79,10 @@ export function isValidPayload(kind: number, payload: Uint8Array, size: number):
   return true;
 }
 
-/** The highest logical time accepted from the wire. A million ticks a second for eight years stay
- * below it; a forged stamp near 2^53 is rejected. */
+/**
+ * The highest logical time accepted from the wire. A million ticks a second for eight years stay
+ * below it; a forged stamp near 2^53 is rejected.
+ */
 export const MAX_TIME = 2 ** 48 - 1;
 
 /**
@@ -206,16 +208,20 @@ export class Frame {
 
 // --- Outboxes. An outbox enqueues and returns; it never calls back into the protocol.
 
-/** The network, as a protocol sees it. Frames may be lost, duplicated and reordered. The caller
- * may reuse a frame after the call. */
+/**
+ * The network, as a protocol sees it. Frames may be lost, duplicated and reordered. The caller
+ * may reuse a frame after the call.
+ */
 export interface FrameOutbox {
   send(to: ProcessId, frame: Frame): void;
   /** Sends the frame to every other member. */
   multicast(frame: Frame): void;
 }
 
-/** The network below and the application above. `time` is the logical clock at the event, NaN if
- * the order has none. */
+/**
+ * The network below and the application above. `time` is the logical clock at the event, NaN if
+ * the order has none.
+ */
 export interface GroupOutbox extends FrameOutbox {
   /** This process has multicast its message `seq`, counted from 1. */
   multicasted(seq: number, time: number, sizeBytes: number): void;

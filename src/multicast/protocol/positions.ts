@@ -11,8 +11,8 @@
  * ```
  */
 
-import { POSITION_BYTES } from "./frame.ts";
 import type { ProcessId } from "../../base/process.ts";
+import { POSITION_BYTES } from "./frame.ts";
 
 export function writePositions(positions: readonly (readonly [ProcessId, number])[]): Uint8Array {
   const payload = new Uint8Array(positions.length * POSITION_BYTES);

@@ -2,8 +2,6 @@
  * The queue of a process's own messages. A message is *waiting* until it is handed to the layer below,
  * then *in flight* until the group is known to have it, and then *settled*. When a view or a group ends,
  * the messages in flight go back to waiting, so that they are multicast again in the next one.
- *
- * @module
  */
 
 /** Replaces a settled payload, so that its memory is freed before the array is compacted. */
@@ -11,8 +9,10 @@ const SETTLED = new Uint8Array(0);
 
 /** Messages are numbered from 1. Invariant: `#removedCount <= settledCount <= #takenCount <= count`. */
 export class SendQueue {
-  /** The messages from number `#removedCount + 1` on. Settled messages are removed in batches, because a
-   * removal moves all the others. */
+  /**
+   * The messages from number `#removedCount + 1` on. Settled messages are removed in batches, because a
+   * removal moves all the others.
+   */
   #payloads: Uint8Array[] = [];
   #removedCount = 0;
   #settledCount = 0;

@@ -3,8 +3,8 @@
  * Also the lower bound that the link delays impose, as far as they are known.
  */
 
-import type { LatencyOf, Run } from "../../history/run.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { LatencyOf, Run } from "../../history/run.ts";
 import { MULTICAST, RECEIVE } from "../../report/event_columns.ts";
 import type { LatencyReport, OrderReport, PairLatency } from "../../report/report_data.ts";
 import { atRank, eachDelivery, latencies } from "../history/latencies.ts";

@@ -6,9 +6,9 @@
  * the beginning.
  */
 
+import type { Millis } from "../../base/process.ts";
 import type { NetworkTrace } from "../../history/network_trace.ts";
 import type { Run } from "../../history/run.ts";
-import type { Millis } from "../../base/process.ts";
 import {
   countsEvents,
   excerptStart,
@@ -20,7 +20,6 @@ import {
 import { DELIVER, type DeliveredRounds, MULTICAST } from "../../report/event_columns.ts";
 import { LinearOrder } from "../../report/linear_order.ts";
 import { packEvents, packRounds } from "../../report/packed_log.ts";
-import { reportedViews } from "../../report/reported_views.ts";
 import type {
   OrderReport,
   PackedLog,
@@ -29,6 +28,7 @@ import type {
   ReportedVerdict,
   ReportedView,
 } from "../../report/report_data.ts";
+import { reportedViews } from "../../report/reported_views.ts";
 import type { RunEvent } from "../../report/run_event.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
 import { latencyReport } from "./latency_report.ts";

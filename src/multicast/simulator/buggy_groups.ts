@@ -3,21 +3,21 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import {
-  GROUP_PARTS,
-  type GroupOptions,
-  type GroupParts,
-  GroupProcess,
-} from "../protocol/group_process.ts";
-import { SEQUENCER } from "../protocol/ordering/sequencer.ts";
-import { positionCount, processAt, seqAt, writePositions } from "../protocol/positions.ts";
-import type { Ordering } from "../protocol/ordering/ordering.ts";
-import {
   type Frame,
   FrameFlag,
   FrameKind,
   type GroupOutbox,
   SegmentKind,
 } from "../protocol/frame.ts";
+import {
+  GROUP_PARTS,
+  type GroupOptions,
+  type GroupParts,
+  GroupProcess,
+} from "../protocol/group_process.ts";
+import type { Ordering } from "../protocol/ordering/ordering.ts";
+import { SEQUENCER } from "../protocol/ordering/sequencer.ts";
+import { positionCount, processAt, seqAt, writePositions } from "../protocol/positions.ts";
 
 type AcceptedSegment = Parameters<GroupProcess["accept"]>;
 

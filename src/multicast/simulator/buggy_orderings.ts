@@ -2,11 +2,11 @@
 
 import type { ProcessId } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
-import { SegmentKind } from "../protocol/frame.ts";
-import { HoldbackQueue } from "../protocol/ordering/holdback_queue.ts";
 import { AckMatrix } from "../protocol/ack_matrix.ts";
-import { LamportClock } from "../protocol/ordering/logical_clocks.ts";
+import { SegmentKind } from "../protocol/frame.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
+import { HoldbackQueue } from "../protocol/ordering/holdback_queue.ts";
+import { LamportClock } from "../protocol/ordering/logical_clocks.ts";
 import type { Ordering, OrderingContext } from "../protocol/ordering/ordering.ts";
 
 /** Breaks ties between equal times by arrival order. */

@@ -4,11 +4,11 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { type Frame, type GroupOutbox, SegmentKind } from "../protocol/frame.ts";
 import { type GroupOptions, GroupProcess } from "../protocol/group_process.ts";
-import { ViewSyncGroup, type ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
-import { ViewChange } from "../protocol/views/view_change.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
+import { ViewChange } from "../protocol/views/view_change.ts";
 import type { Frozen } from "../protocol/views/view_messages.ts";
 import { VIEW_PARTS, type ViewOptions } from "../protocol/views/view_options.ts";
+import { ViewSyncGroup, type ViewSyncOutbox } from "../protocol/views/view_sync_group.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
 type FlushArgs = Parameters<GroupProcess["flush"]>;

@@ -4,6 +4,9 @@
  * observer, and call `trace()` afterwards.
  */
 
+import { assert } from "../../base/assert.ts";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import { MAX_PROCESSES } from "../../history/json_lines.ts";
 import {
   type Flight,
   type FlightFate,
@@ -11,9 +14,6 @@ import {
   type NetworkTrace,
   type TracedFault,
 } from "../../history/network_trace.ts";
-import { MAX_PROCESSES } from "../../history/json_lines.ts";
-import { assert } from "../../base/assert.ts";
-import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type {
   CopyOutcome,

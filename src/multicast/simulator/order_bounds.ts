@@ -4,10 +4,10 @@
  * under the run's limits.
  */
 
-import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 import type { Millis } from "../../base/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
+import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 import { GROUP_LIMITS } from "../protocol/limits.ts";
 import { FIRST_HEARTBEAT_MS } from "../protocol/views/failure_detector.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";

@@ -5,11 +5,12 @@
 
 import { SEAL_BUGS } from "../../simulation/simulator/attacker.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
+import type { Frame, GroupOutbox } from "../protocol/frame.ts";
 import { GROUP_PARTS, type GroupParts, GroupProcess } from "../protocol/group_process.ts";
-import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
-import type { ViewParts } from "../protocol/views/view_options.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import { LamportOrdering } from "../protocol/ordering/lamport.ts";
+import type { ViewParts } from "../protocol/views/view_options.ts";
+import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
 import {
   DoubleNumberingGroup,
   EarlyExitGroup,
@@ -29,7 +30,6 @@ import {
 import type { Bug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 import { VIEW_BUGS, withViewParts } from "./view_bugs.ts";
-import type { Frame, GroupOutbox } from "../protocol/frame.ts";
 
 export type { Bug };
 

@@ -1,8 +1,8 @@
 /** The latency and traffic costs of an ordered multicast run. Only runs on a track have costs. */
 
+import type { Millis } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
-import type { Millis } from "../../base/process.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 import { findTrack, type TrackName } from "./order_tracks.ts";
 

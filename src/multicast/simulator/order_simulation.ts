@@ -14,14 +14,15 @@ import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
-import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 import { type Member, viewRunNumber } from "../protocol/views/view.ts";
+import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 import { moveToStart } from "./aims.ts";
-import { BallotFaults } from "./ballot_faults.ts";
-import { CalmPeriodTracker, countRounds, transferMs } from "./order_bounds.ts";
-import type { GroupObserver } from "./network_recorder.ts";
-import { computeOrderCosts } from "./order_costs.ts";
 import { countDelivered } from "./application_state.ts";
+import { BallotFaults } from "./ballot_faults.ts";
+import type { GroupObserver } from "./network_recorder.ts";
+import { CalmPeriodTracker, countRounds, transferMs } from "./order_bounds.ts";
+import { computeOrderCosts } from "./order_costs.ts";
+import { type FaultWorld, OrderFaultInjector } from "./order_fault_injector.ts";
 import {
   countSlots,
   earliestEndMs,
@@ -40,7 +41,7 @@ import {
   type UnfinishedProcess,
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
-import { type FaultWorld, OrderFaultInjector } from "./order_fault_injector.ts";
+import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
 import {
   excludeBlockedByCrash,
   findDefects,
@@ -51,7 +52,6 @@ import {
   type SimulatedNode,
   traceEvent,
 } from "./simulated_node.ts";
-import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
 import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
 import { type Fate, ViewTracker } from "./view_tracker.ts";
 

@@ -1,13 +1,10 @@
-/**
- * The options and results of a simulated run of ordered multicast.
- *
- * @module
- */
+/** The options and results of a simulated run of ordered multicast. */
 
-import type { Run } from "../../history/run.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
-import type { Costs } from "../../simulation/simulator/costs.ts";
+import type { Run } from "../../history/run.ts";
+import type { MakeSeal } from "../../simulation/simulator/attacker.ts";
 import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
+import type { Costs } from "../../simulation/simulator/costs.ts";
 import {
   defaultFaultPeriodMs,
   DELIVERY_KNOBS,
@@ -44,14 +41,13 @@ import {
   someOf,
   TIMES,
 } from "../../simulation/simulator/knob.ts";
-import type { MakeSeal } from "../../simulation/simulator/attacker.ts";
-import type { Seeded } from "../../simulation/simulator/streams.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
+import type { Seeded } from "../../simulation/simulator/streams.ts";
+import type { BallotEvent } from "../history/ballot_log.ts";
+import type { PaceBounds } from "../history/pace_bounds.ts";
 import { MAX_GAPS, MAX_POSITIONS } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { FAILURE_TIMEOUT_MS } from "../protocol/views/failure_detector.ts";
-import type { BallotEvent } from "../history/ballot_log.ts";
-import type { PaceBounds } from "../history/pace_bounds.ts";
 import { AIMS } from "./aims.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 

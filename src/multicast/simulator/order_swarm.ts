@@ -6,17 +6,17 @@
 
 import type { Millis, Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import { type Capacity, HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import { type Aim, AIMS } from "./aims.ts";
-import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";
 import {
   LIVENESS_MS,
   NO_CHANGES,
   type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
+import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";
 
 /** Distinct from the streams that the run itself uses. */
 const STREAM = 4;
@@ -48,8 +48,10 @@ const MTUS = [1280, 1500, 9000];
 /** The share of runs that use one of the fixed `TRACKS`, whose costs are comparable across runs. */
 const TRACK_SHARE = 0.2;
 
-/** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can state them exactly. */
+/**
+ * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
+ * command line can state them exactly.
+ */
 export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions {
   const random = new Random([seed, STREAM]);
   if (random.chance(TRACK_SHARE)) {

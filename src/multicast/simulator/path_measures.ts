@@ -1,7 +1,7 @@
 /** Computes the throughput and queueing statistics of a simulated path. */
 
-import type { Millis } from "../../base/process.ts";
 import type { PathState } from "../../base/path_state.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { FaultCounts } from "../../simulation/simulator/faults.ts";
 import { type FlowMeter, goodput } from "./flow_meter.ts";

@@ -10,8 +10,8 @@ import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
-import type { MakeProcess, PathOptions } from "./path_options.ts";
 import type { DatagramUsage } from "./flow_meter.ts";
+import type { MakeProcess, PathOptions } from "./path_options.ts";
 import {
   largerDatagrams,
   memberAt,

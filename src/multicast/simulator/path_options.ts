@@ -1,11 +1,7 @@
-/**
- * The options and results of a simulated path.
- *
- * @module
- */
+/** The options and results of a simulated path. */
 
-import type { Millis, Order } from "../../base/process.ts";
 import type { PathState } from "../../base/path_state.ts";
+import type { Millis, Order } from "../../base/process.ts";
 import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import {

@@ -11,7 +11,7 @@ import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.t
 import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../simulation/simulator/tcp_flow.ts";
-import { PathMember } from "./path_member.ts";
+import { FlowMeter } from "./flow_meter.ts";
 import {
   computePathCosts,
   countPath,
@@ -19,7 +19,7 @@ import {
   measureSeconds,
   SAMPLE_INTERVAL_MS,
 } from "./path_measures.ts";
-import { FlowMeter } from "./flow_meter.ts";
+import { PathMember } from "./path_member.ts";
 import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
 import { ReceiveBuffer } from "./receive_buffer.ts";
 import { SharedDatagrams } from "./simulated_channels.ts";

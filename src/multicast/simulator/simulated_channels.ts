@@ -1,13 +1,13 @@
 /** Converts a simulated process's frames to and from datagrams, using the real codecs. */
 
 import type { Order, ProcessId } from "../../base/process.ts";
+import { ByteBlocks } from "../../codec/byte_blocks.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter } from "../wire/datagram_writer.ts";
 import { type Aim, isTarget } from "./aims.ts";
-import { ByteBlocks } from "../../codec/byte_blocks.ts";
 import { ViewMessageCache } from "./view_message_cache.ts";
 
 /**

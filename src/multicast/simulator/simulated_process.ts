@@ -3,22 +3,22 @@
  * through the real codecs, and its events go into a journal for the checkers.
  */
 
-import { Journal } from "../../history/journal.ts";
 import { assert } from "../../base/assert.ts";
-import type { Random } from "../../base/random.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import { Journal } from "../../history/journal.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type BallotEvent, type BallotMessage, isBallotMessage } from "../history/ballot_log.ts";
 import { type Frame, FrameKind, type FrameOutbox } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
+import type { Member } from "../protocol/views/view.ts";
+import type { ViewMessage } from "../protocol/views/view_messages.ts";
+import type { ViewOptions } from "../protocol/views/view_options.ts";
 import {
   type ViewSyncEvent,
   ViewSyncGroup,
   type ViewSyncOutbox,
 } from "../protocol/views/view_sync_group.ts";
-import type { Member } from "../protocol/views/view.ts";
-import type { ViewMessage } from "../protocol/views/view_messages.ts";
-import type { ViewOptions } from "../protocol/views/view_options.ts";
 import { Workload, type WorkloadOptions } from "../protocol/workload.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import { isViewDatagram } from "../wire/view_messages.ts";

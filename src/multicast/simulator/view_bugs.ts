@@ -1,9 +1,9 @@
 /** Planted bugs in view-synchronous groups. Each is a small variant of the real protocol. */
 
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
-import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
 import { ViewChange } from "../protocol/views/view_change.ts";
 import { VIEW_PARTS, type ViewParts } from "../protocol/views/view_options.ts";
+import { ViewSyncGroup } from "../protocol/views/view_sync_group.ts";
 import {
   DoubleFlushGroup,
   makeExcludedDeliveryGroup,

@@ -1,8 +1,8 @@
 /** Tracks the view of each simulated process, and whether the group still has a quorum. */
 
 import type { ProcessId } from "../../base/process.ts";
-import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 import type { Member } from "../protocol/views/view.ts";
+import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 
 type InstalledView = Extract<ViewSyncEvent, { readonly type: "view" }>;
 

@@ -9,16 +9,11 @@
  * this peer's retransmissions are no longer needed. `quit` makes the process exit.
  */
 
-import { MAX_GROUP_SIZE, PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
-import { type Order, ORDERS, type ProcessId } from "../../base/process.ts";
-import type { WorkloadOptions } from "../protocol/workload.ts";
 import type { Address } from "../../base/address.ts";
 import type { DigestSummary } from "../../base/digest_summary.ts";
 import { PATH_LIMITS, type RunPath } from "../../base/path_state.ts";
+import { type Order, ORDERS, type ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
-import { digest } from "./digest_message.ts";
-import { type Watch, watchFields } from "./liveness_messages.ts";
-import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
 import {
   address,
   array,
@@ -34,6 +29,11 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
+import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
+import { MAX_GROUP_SIZE, PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
+import type { WorkloadOptions } from "../protocol/workload.ts";
+import { digest } from "./digest_message.ts";
+import { type Watch, watchFields } from "./liveness_messages.ts";
 
 /** The maximum number of messages per process in a run. */
 export const MAX_MESSAGES = 10_000_000;
@@ -166,8 +166,10 @@ export interface Progress {
   readonly paths?: readonly ReportedPath[];
 }
 
-/** Part of the journal: the columns of history/journal.ts as bytes of little-endian arrays, all
- * for the same number of events. */
+/**
+ * Part of the journal: the columns of history/journal.ts as bytes of little-endian arrays, all
+ * for the same number of events.
+ */
 export interface Log {
   readonly type: "log";
   /** 8-bit: 0 multicast, 1 receive, 2 deliver. */

@@ -3,6 +3,9 @@
  * protocol sees it.
  */
 
+import type { ProcessId } from "../../base/process.ts";
+import { MsgpackReader } from "../../codec/msgpack_reader.ts";
+import { DATAGRAM_VERSION } from "../../codec/tuples.ts";
 import {
   type Frame,
   FrameFlag,
@@ -15,9 +18,6 @@ import {
   MAX_TIME,
   SegmentKind,
 } from "../protocol/frame.ts";
-import type { ProcessId } from "../../base/process.ts";
-import { MsgpackReader } from "../../codec/msgpack_reader.ts";
-import { DATAGRAM_VERSION } from "../../codec/tuples.ts";
 import { decodeNotice } from "./notice_datagram.ts";
 import { ParityDecoder } from "./parity.ts";
 import { decodeSizeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";

@@ -6,8 +6,8 @@
  * an object for every segment.
  */
 
-import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
+import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../codec/tuples.ts";
 import { type Frame, FrameKind } from "../protocol/frame.ts";
 import { encodeNotice } from "./notice_datagram.ts";
 import { ParityEncoder } from "./parity.ts";

@@ -3,7 +3,6 @@
  * fingerprints of a process's deliveries.
  */
 
-import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import type { DigestDelivery, DigestSummary, SenderSummary } from "../../base/digest_summary.ts";
 import {
   array,
@@ -14,6 +13,7 @@ import {
   number,
   record,
 } from "../../codec/validation.ts";
+import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const seq = integer(0, 2 ** 32 - 1);

@@ -1,8 +1,8 @@
 /** The messages on liveness connections, whose closing shows that a process may have crashed. */
 
-import { MAX_SEQ } from "../protocol/frame.ts";
 import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
 import { integer, messages, optional, type Shape } from "../../codec/validation.ts";
+import { MAX_SEQ } from "../protocol/frame.ts";
 
 /**
  * Asks a process to reply once it is this member of this group, and to keep the connection open.

@@ -4,9 +4,6 @@
  * They are rare, so unlike frames they use the msgpack library.
  */
 
-import { MAX_GROUP_SIZE, MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
-import type { Member, Successor } from "../protocol/views/view.ts";
-import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, MessageTuples, Tuple } from "../../codec/tuples.ts";
 import {
@@ -18,6 +15,9 @@ import {
   invalidField,
   text,
 } from "../../codec/validation.ts";
+import { MAX_GROUP_SIZE, MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
+import type { Member, Successor } from "../protocol/views/view.ts";
+import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 
 /** The wire codes of membership messages, distinct from other protocols'. */
 export const ViewKind = {

@@ -1,8 +1,4 @@
-/**
- * Sends datagrams over an emulated network whose links are all alike.
- *
- * @module
- */
+/** Sends datagrams over an emulated network whose links are all alike. */
 
 import type { Address } from "../../base/address.ts";
 import { AddressBook, type Destination } from "../address_book.ts";

@@ -1,8 +1,6 @@
 /**
  * Time for link emulation: a clock, a timer, and the next turn of the event loop. Tests substitute
  * virtual time.
- *
- * @module
  */
 
 import { clearTimeout, setImmediate, setTimeout } from "node:timers";

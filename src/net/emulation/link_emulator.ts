@@ -26,13 +26,11 @@
  * emulator.send(1, new Uint8Array([7])); // transmitted 40 ms later
  * emulator.close(); // or not at all
  * ```
- *
- * @module
  */
 
+import { DueQueue } from "../../base/due_queue.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
-import { DueQueue } from "../../base/due_queue.ts";
 import { type LinkClock, type LinkTimer, SYSTEM_CLOCK } from "./link_clock.ts";
 import { LinkModel } from "./link_model.ts";
 import { isPerfect, type LinkSpec } from "./link_spec.ts";

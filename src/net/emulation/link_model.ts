@@ -23,8 +23,6 @@
  * const delays = fate.next();
  * console.assert(delays.length === 0 || delays[0] === 40);
  * ```
- *
- * @module
  */
 
 import type { Millis } from "../../base/process.ts";

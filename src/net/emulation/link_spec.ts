@@ -8,8 +8,6 @@
  * console.assert(link.delayMs === 40 && link.lossRate === 0.01 && link.jitterMs === 0);
  * console.assert(formatLinkSpec(link) === "delay=40ms,loss=1%");
  * ```
- *
- * @module
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -154,8 +152,10 @@ export function leastDelayMs(
   return Math.max(0, delayMs - jitterMs);
 }
 
-/** The longest additional time for which `reorder` holds a datagram back, in milliseconds. The
- * minimum of 5 ms makes it work on links without delay. */
+/**
+ * The longest additional time for which `reorder` holds a datagram back, in milliseconds. The
+ * minimum of 5 ms makes it work on links without delay.
+ */
 export function holdBackMs(spec: LinkSpec): Millis {
   return Math.max(spec.delayMs, 2 * spec.jitterMs, 5);
 }

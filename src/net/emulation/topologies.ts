@@ -1,12 +1,8 @@
-/**
- * The built-in topologies.
- *
- * @module
- */
+/** The built-in topologies. */
 
+import type { Millis } from "../../base/process.ts";
 import { combineLinks, PERFECT_LINK } from "./link_spec.ts";
 import { createTopology, type DirectedLink, type Topology } from "./topology.ts";
-import type { Millis } from "../../base/process.ts";
 
 /** Nine AWS regions, measured on 2020-06-05. */
 const REGIONS = [
@@ -43,8 +39,10 @@ const ROUND_TRIPS_MS: readonly (readonly Millis[])[] = [
  */
 const JITTER_SHARE = 0.01;
 
-/** The topology `aws-2020`: nine regions, one-way delays of 0.05 to 169.05 ms. It has no loss,
- * since links between regions lose next to nothing; `--loss` adds some. */
+/**
+ * The topology `aws-2020`: nine regions, one-way delays of 0.05 to 169.05 ms. It has no loss,
+ * since links between regions lose next to nothing; `--loss` adds some.
+ */
 export const AWS_2020: Topology = createTopology("aws-2020", links());
 
 function* links(): Generator<DirectedLink> {

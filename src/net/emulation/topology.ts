@@ -16,8 +16,6 @@
  * console.assert(topology.roundTripMs("eu", "ap") === 180);
  * console.assert(regionOf(topology, 4) === "us");
  * ```
- *
- * @module
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";

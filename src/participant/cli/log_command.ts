@@ -1,8 +1,4 @@
-/**
- * `mpcomm log`: prints a participant's log.
- *
- * @module
- */
+/** `mpcomm log`: prints a participant's log. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";

@@ -4,14 +4,14 @@
  */
 
 import { Buffer } from "node:buffer";
+import type { Signals } from "../../cli/signals.ts";
+import { BYTE_DECODER, LineReader } from "../../cli/terminal/line_reader.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
+import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
 import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
-import { BYTE_DECODER, LineReader } from "../../cli/terminal/line_reader.ts";
-import type { Signals } from "../../cli/signals.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
 
 const PROGRESS_MS = 200;
 

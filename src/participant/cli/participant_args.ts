@@ -1,10 +1,10 @@
 /** The options of `mpcomm participant`, shared by the command and its lazily loaded runner. */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import type { OutputOptions } from "../../cli/options.ts";
 import type { SecretOptions } from "../../cli/secret_option.ts";
 import type { ServiceOptions } from "../../cli/service.ts";
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
 
 export interface ParticipantOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly config?: string | undefined;

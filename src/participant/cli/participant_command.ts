@@ -1,23 +1,19 @@
-/**
- * `mpcomm participant`: a member of a persistent multicast.
- *
- * @module
- */
+/** `mpcomm participant`: a member of a persistent multicast. */
 
 import { merge, object } from "@optique/core/constructs";
 import { optional } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../cli/command.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
+import { quote } from "../../cli/quote.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
-import { quote } from "../../cli/quote.ts";
-import { duration, formatByteSize, parseByteSize } from "../../cli/values/quantities.ts";
-import { memberId } from "../../persistent/cli/persistent_config.ts";
-import { anyText, valueParser } from "../../cli/values/value_parser.ts";
-import { completePath, file, parsePath } from "../../cli/values/path.ts";
 import { connectAddresses, listenAddress } from "../../cli/values/address.ts";
+import { completePath, file, parsePath } from "../../cli/values/path.ts";
+import { duration, formatByteSize, parseByteSize } from "../../cli/values/quantities.ts";
+import { anyText, valueParser } from "../../cli/values/value_parser.ts";
+import { memberId } from "../../persistent/cli/persistent_config.ts";
 import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
 
 const CONFIG = valueParser({

@@ -1,6 +1,13 @@
 /** The participant's output: messages, a response to each command, and other events. */
 
 import { type Address, formatAddress } from "../../base/address.ts";
+import { printable } from "../../cli/quote.ts";
+import { SessionOutput } from "../../cli/terminal/session_output.ts";
+import { printableAscii } from "../../os/line_buffer.ts";
+import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
+import { describeRange } from "../../persistent/protocol/messages.ts";
+import { describeLoss, type LossMarker } from "../host/log_markers.ts";
+import { describeQueued } from "../host/participant_events.ts";
 import type {
   Gap,
   Message,
@@ -8,14 +15,7 @@ import type {
   ParticipantHost,
   ParticipantStatus,
 } from "../host/participant_host.ts";
-import { displayState, memberToJson } from "../../persistent/host/coordinator_client.ts";
-import { describeLoss, type LossMarker } from "../host/log_markers.ts";
-import { describeRange } from "../../persistent/protocol/messages.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
-import { describeQueued } from "../host/participant_events.ts";
-import { printableAscii } from "../../os/line_buffer.ts";
-import { printable } from "../../cli/quote.ts";
-import { SessionOutput } from "../../cli/terminal/session_output.ts";
 
 /** The bytes that `printable` leaves unchanged. */
 const PLAIN = printableAscii();

@@ -3,17 +3,17 @@
  * time, and responds to each once.
  */
 
+import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { SessionCommands } from "../../cli/terminal/session_commands.ts";
+import { parseWholeNumber } from "../../cli/values/numbers.ts";
+import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
+import type { MsendOutcome } from "../host/participant_events.ts";
 import type {
   CommandOutcome,
   ParticipantEvent,
   ParticipantHost,
 } from "../host/participant_host.ts";
-import type { MsendOutcome } from "../host/participant_events.ts";
-import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
 import { describeRoute, type ParticipantOutput } from "./participant_output.ts";
-import { SessionCommands } from "../../cli/terminal/session_commands.ts";
-import { inputError, UsageError } from "../../cli/exit_codes.ts";
-import { parseWholeNumber } from "../../cli/values/numbers.ts";
 
 /** How long `quit` waits for the coordinator. */
 const QUIT_TIMEOUT_MS = 5000;

@@ -3,9 +3,9 @@
 import { inputError } from "../../cli/exit_codes.ts";
 import { printable } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
-import { describeLoss, type LossMarker } from "../host/log_markers.ts";
 import { describeRange, type Message } from "../../persistent/protocol/messages.ts";
+import { describeLoss, type LossMarker } from "../host/log_markers.ts";
+import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
 import { lossEvent, messageEvent } from "./participant_output.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -1,27 +1,27 @@
 /** Runs `mpcomm participant`. */
 
+import { type Address, isLoopback } from "../../base/address.ts";
+import { inputError } from "../../cli/exit_codes.ts";
 import { undoOnFailure } from "../../cli/rollback.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { inputError } from "../../cli/exit_codes.ts";
+import { warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
-import { removerIfUnused } from "../../os/new_paths.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
-import { type Address, isLoopback } from "../../base/address.ts";
-import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
-import { REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
-import { msendLines } from "./msend_lines.ts";
-import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
-import { ParticipantOutput } from "./participant_output.ts";
-import { PARTICIPANT_COMMANDS, ParticipantSession, splitCommands } from "./participant_session.ts";
+import { removerIfUnused } from "../../os/new_paths.ts";
 import {
   loadParticipantConfig,
   type ParticipantConfig,
 } from "../../persistent/cli/persistent_config.ts";
+import { REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
+import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
+import { msendLines } from "./msend_lines.ts";
+import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
 import { PARTICIPANT_METRICS } from "./participant_metrics.ts";
-import { warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
+import { ParticipantOutput } from "./participant_output.ts";
+import { PARTICIPANT_COMMANDS, ParticipantSession, splitCommands } from "./participant_session.ts";
 
 /** Runs the participant until it is stopped, and returns the exit code. */
 export async function runParticipant(

@@ -1,10 +1,10 @@
 /** The TCP port on which a participant accepts the coordinator's delivery connections. */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
-import type { Address } from "../../base/address.ts";
-import type { Millis } from "../../base/process.ts";
 import { type DeliveryReceiver, receiveOpen } from "./delivery_receiver.ts";
 
 /** Only the coordinator connects. The limit leaves room for its stale connections. */

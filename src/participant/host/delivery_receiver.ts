@@ -3,21 +3,21 @@
  * logs the messages, and acknowledges them.
  */
 
+import type { Millis } from "../../base/process.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { ownIdentity } from "../../os/process_identity.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { LogUpdate } from "../../persistent/protocol/log_state.ts";
 import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
 import type { OpenResult, Participant } from "../../persistent/protocol/participant.ts";
-import type { Millis } from "../../base/process.ts";
+import { readDeliver } from "../../persistent/wire/deliver_frames.ts";
 import {
   decodeDeliveryMessage,
   type DeliveryMessage,
   type DeliveryReply,
   type Open,
 } from "../../persistent/wire/persistent_messages.ts";
-import { readDeliver } from "../../persistent/wire/deliver_frames.ts";
 import type { ParticipantLog } from "./participant_log.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { ownIdentity } from "../../os/process_identity.ts";
-import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 
 /**
  * A coordinator that sends heartbeats every second counts as unreachable after this much silence.

@@ -7,9 +7,6 @@
  */
 
 import { addAbortListener } from "node:events";
-import { isOwnHost } from "../../net/own_addresses.ts";
-import { pause } from "../../os/pause.ts";
-import { isIP, resolveAll } from "../../net/resolve.ts";
 import {
   type Address,
   advertisedAddress,
@@ -17,12 +14,15 @@ import {
   isUnspecified,
 } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { isOwnHost } from "../../net/own_addresses.ts";
+import { isIP, resolveAll } from "../../net/resolve.ts";
+import { pause } from "../../os/pause.ts";
+import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import type { LogUpdate } from "../../persistent/protocol/log_state.ts";
 import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
 import { outboundAddress } from "../../persistent/protocol/outbound_address.ts";
 import type { Participant } from "../../persistent/protocol/participant.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
-import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { DeliveryPort } from "./delivery_port.ts";
 import { DeliveryReceiver } from "./delivery_receiver.ts";
 import { OutboundConnection } from "./outbound_connection.ts";

@@ -9,11 +9,11 @@
 
 import { fileReason } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
-import type { MemberId } from "../../persistent/protocol/messages.ts";
-import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
-import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_rotation.ts";
 import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
+import { headerMarkers, type LogState } from "../../persistent/protocol/log_state.ts";
+import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { formatMarkerLine } from "./log_markers.ts";
+import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_rotation.ts";
 import { type LogTail, readLogTail } from "./participant_log_line.ts";
 
 /** How many times in a row the file may be replaced during one write. */

@@ -6,11 +6,11 @@
 import { Buffer } from "node:buffer";
 import { fileReason, openToRead } from "../../os/files.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
-import { MAX_TEXT_BYTES, type Message } from "../../persistent/protocol/messages.ts";
-import { listParts } from "./log_rotation.ts";
-import type { LogMarker } from "../../persistent/protocol/log_state.ts";
-import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
 import { isAtPath } from "../../persistent/host/file_paths.ts";
+import type { LogMarker } from "../../persistent/protocol/log_state.ts";
+import { MAX_TEXT_BYTES, type Message } from "../../persistent/protocol/messages.ts";
+import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
+import { listParts } from "./log_rotation.ts";
 import {
   hasInnerCr,
   isLinePrefix,

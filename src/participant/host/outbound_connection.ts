@@ -4,12 +4,17 @@
  */
 
 import { addAbortListener } from "node:events";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { pause } from "../../os/pause.ts";
-import { connectTcp } from "../../net/tcp_client.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { pause } from "../../os/pause.ts";
+import {
+  type CoordinatorSelector,
+  NoAnswer,
+  ProtocolMismatch,
+} from "../../persistent/host/coordinator_selector.ts";
 import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
 import {
   decodeCoordinatorReply,
@@ -17,11 +22,6 @@ import {
   type Open,
   type Receive,
 } from "../../persistent/wire/persistent_messages.ts";
-import {
-  type CoordinatorSelector,
-  NoAnswer,
-  ProtocolMismatch,
-} from "../../persistent/host/coordinator_selector.ts";
 import type { DeliveryReceiver } from "./delivery_receiver.ts";
 
 /**

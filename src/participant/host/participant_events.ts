@@ -1,9 +1,9 @@
 /** The events, command outcomes and status that a participant reports. */
 
-import type { LinkCloseReason, MemberStatus, Message } from "../../persistent/protocol/messages.ts";
-import type { Gap } from "../../persistent/protocol/log_state.ts";
-import type { ParticipantState } from "../../persistent/protocol/participant_states.ts";
 import type { Address } from "../../base/address.ts";
+import type { Gap } from "../../persistent/protocol/log_state.ts";
+import type { LinkCloseReason, MemberStatus, Message } from "../../persistent/protocol/messages.ts";
+import type { ParticipantState } from "../../persistent/protocol/participant_states.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 
 export type ParticipantEvent =

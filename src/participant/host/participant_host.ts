@@ -7,6 +7,11 @@
  * again.
  */
 
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { pause } from "../../os/pause.ts";
+import { newRequestId } from "../../persistent/host/coordinator_client.ts";
+import { NoLeader } from "../../persistent/host/coordinator_selector.ts";
 import { type Gap, logEndPosition, type LogUpdate } from "../../persistent/protocol/log_state.ts";
 import type {
   LinkCloseReason,
@@ -20,11 +25,7 @@ import type {
   ParticipantState,
 } from "../../persistent/protocol/participant_states.ts";
 import { showsRestore } from "../../persistent/protocol/store_history.ts";
-import type { Millis } from "../../base/process.ts";
-import type { Address } from "../../base/address.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
-import { NoLeader } from "../../persistent/host/coordinator_selector.ts";
-import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import { DeliveryRoute } from "./delivery_route.ts";
 import {
   type CommandOutcome,
@@ -34,7 +35,6 @@ import {
   type ParticipantStatus,
 } from "./participant_events.ts";
 import { ParticipantLog } from "./participant_log.ts";
-import { pause } from "../../os/pause.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { ParticipantRequests } from "./participant_requests.ts";
 import { QueueFile } from "./queue_file.ts";

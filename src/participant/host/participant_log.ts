@@ -10,11 +10,11 @@
 import { setImmediate } from "node:timers";
 import { LineBuffer } from "../../os/line_buffer.ts";
 import { pause } from "../../os/pause.ts";
-import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import { applyMarker, type LogMarker, type LogState } from "../../persistent/protocol/log_state.ts";
+import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import { LogFile } from "./log_file.ts";
-import type { Rotation } from "./log_rotation.ts";
 import { formatMarkerLine } from "./log_markers.ts";
+import type { Rotation } from "./log_rotation.ts";
 import { MessageLineWriter } from "./participant_log_line.ts";
 
 const RETRY_MS = 1000;

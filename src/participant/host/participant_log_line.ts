@@ -9,9 +9,9 @@
  * Lines that start with `#` are markers (`log_markers.ts`).
  */
 
-import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import { LineBuffer, printableAscii } from "../../os/line_buffer.ts";
 import type { LogState } from "../../persistent/protocol/log_state.ts";
+import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../../persistent/protocol/store_history.ts";
 import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
 

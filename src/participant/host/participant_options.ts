@@ -1,14 +1,10 @@
-/**
- * The settings of a participant.
- *
- * @module
- */
+/** The settings of a participant. */
 
-import type { Authenticator } from "../../net/authenticator.ts";
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
-import type { MemberId } from "../../persistent/protocol/messages.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import type { Coordinators } from "../../persistent/host/coordinator_selector.ts";
+import type { MemberId } from "../../persistent/protocol/messages.ts";
 import type { Rotation } from "./log_rotation.ts";
 import type { ParticipantEvent } from "./participant_events.ts";
 

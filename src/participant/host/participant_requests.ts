@@ -4,13 +4,13 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { Reply, Request } from "../../persistent/protocol/messages.ts";
-import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
-import { CoordinatorSelector } from "../../persistent/host/coordinator_selector.ts";
 import {
   CoordinatorClient,
   type RequestOptions,
 } from "../../persistent/host/coordinator_client.ts";
+import { CoordinatorSelector } from "../../persistent/host/coordinator_selector.ts";
+import type { Reply, Request } from "../../persistent/protocol/messages.ts";
+import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { RequestStream } from "./request_stream.ts";
 

@@ -8,9 +8,9 @@
 
 import { fileReason } from "../../os/files.ts";
 import { TransientError } from "../../os/transient_error.ts";
+import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
 import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { MessageQueue, type QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
-import { isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
 import { readRange } from "./participant_log_line.ts";
 import {
   checkQueueHeader,

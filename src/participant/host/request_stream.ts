@@ -9,12 +9,13 @@
 
 import { addAbortListener } from "node:events";
 import { setImmediate } from "node:timers";
-import { encodeFrames, splitFrames } from "../../codec/framing.ts";
-import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
-import { ConnectionFence } from "../../persistent/protocol/fencing.ts";
-import type { MemberId, Reply, Request } from "../../persistent/protocol/messages.ts";
 import type { Address } from "../../base/address.ts";
-import { decodeCoordinatorReply } from "../../persistent/wire/persistent_messages.ts";
+import { encodeFrames, splitFrames } from "../../codec/framing.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { connectTcp, isOutdated } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { pause } from "../../os/pause.ts";
+import { CoordinatorClient, REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
 import {
   AttemptErrors,
   type Coordinators,
@@ -22,11 +23,10 @@ import {
   NoAnswer,
   ProtocolMismatch,
 } from "../../persistent/host/coordinator_selector.ts";
-import { CoordinatorClient, REQUEST_TIMEOUT_MS } from "../../persistent/host/coordinator_client.ts";
-import { pause } from "../../os/pause.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { connectTcp, isOutdated } from "../../net/tcp_client.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { ConnectionFence } from "../../persistent/protocol/fencing.ts";
+import type { MemberId, Reply, Request } from "../../persistent/protocol/messages.ts";
+import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
+import { decodeCoordinatorReply } from "../../persistent/wire/persistent_messages.ts";
 
 /** The maximum number of pending requests. A larger window hides more latency. */
 const WINDOW_REQUESTS = 1024;

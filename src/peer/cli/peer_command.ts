@@ -1,20 +1,16 @@
-/**
- * `mpcomm peer`: a process of the group.
- *
- * @module
- */
+/** `mpcomm peer`: a process of the group. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../cli/command.ts";
 import { maybe, outputOptions, required } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
-import { wholeNumber } from "../../cli/values/numbers.ts";
+import { connectAddress, listenAddress } from "../../cli/values/address.ts";
 import { name } from "../../cli/values/keywords.ts";
 import { linkOption } from "../../cli/values/link.ts";
-import { region, topology } from "../../cli/values/topology.ts";
-import { connectAddress, listenAddress } from "../../cli/values/address.ts";
+import { wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
+import { region, topology } from "../../cli/values/topology.ts";
 import type { PeerOptions } from "./run_peer.ts";
 
 const parser = merge(

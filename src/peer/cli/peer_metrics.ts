@@ -1,12 +1,8 @@
-/**
- * The metrics of `mpcomm peer`.
- *
- * @module
- */
+/** The metrics of `mpcomm peer`. */
 
+import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import { labeled, type Metrics } from "../../os/metrics.ts";
 import { type PeerStats } from "../host/peer_host.ts";
-import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 
 export const PEER_METRICS: Metrics<PeerStats> = {
   ...GROUP_METRICS,

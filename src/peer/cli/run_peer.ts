@@ -1,29 +1,25 @@
-/**
- * Runs `mpcomm peer`.
- *
- * @module
- */
+/** Runs `mpcomm peer`. */
 
+import { type Address, advertisedAddress, formatAddress } from "../../base/address.ts";
+import { inputError } from "../../cli/exit_codes.ts";
 import type { OutputOptions } from "../../cli/options.ts";
+import { nameList } from "../../cli/quote.ts";
 import { createAuthenticator, type SecretOptions } from "../../cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../cli/service.ts";
-import { nameList } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { stopAtEndOfInput } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { inputError } from "../../cli/exit_codes.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { type Address, advertisedAddress, formatAddress } from "../../base/address.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
-import { knownRegion, type Topology } from "../../net/emulation/topology.ts";
-import { JournalFile } from "../host/journal_file.ts";
+import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import {
   defaultListenAddress,
   Registration,
   type RegistrationState,
 } from "../../manager/host/manager_client.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { knownRegion, type Topology } from "../../net/emulation/topology.ts";
+import { JournalFile } from "../host/journal_file.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
-import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../cli/warnings.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
 
 export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOptions {

@@ -1,26 +1,14 @@
 /** Runs the group protocol for one process in one run, on a real socket and a real clock. */
 
-import { DeliveryDigest } from "../../history/delivery_digest.ts";
 import { isLoopback } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { sum } from "../../base/sum.ts";
-import type { Load } from "../../multicast/wire/control_messages.ts";
-import { largerDatagramBytes, PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
-import type { DatagramSocket } from "../../net/datagram_socket.ts";
-import { pause } from "../../os/pause.ts";
-import type { LinkSpec } from "../../net/emulation/link_spec.ts";
-import { Payloads } from "./payload.ts";
-import { WakeUpTimer } from "../../os/wake_up_timer.ts";
-import { WallClock } from "../../os/wall_clock.ts";
-import { Workload, workloadRandom } from "../../multicast/protocol/workload.ts";
+import { DeliveryDigest } from "../../history/delivery_digest.ts";
 import { Journal, type Recorder } from "../../history/journal.ts";
+import { GroupNetwork } from "../../multicast/host/group_network.ts";
+import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
 import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
-import {
-  type ViewSyncEvent,
-  ViewSyncGroup,
-  type ViewSyncOutbox,
-} from "../../multicast/protocol/views/view_sync_group.ts";
 import {
   collectGroupStats,
   type GroupCounts,
@@ -28,10 +16,22 @@ import {
 } from "../../multicast/protocol/views/group_stats.ts";
 import type { Member, MemberPath } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
+import {
+  type ViewSyncEvent,
+  ViewSyncGroup,
+  type ViewSyncOutbox,
+} from "../../multicast/protocol/views/view_sync_group.ts";
+import { Workload, workloadRandom } from "../../multicast/protocol/workload.ts";
+import type { Load } from "../../multicast/wire/control_messages.ts";
+import { largerDatagramBytes, PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
+import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { pause } from "../../os/pause.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import { WallClock } from "../../os/wall_clock.ts";
 import { restoreDeliveries, saveDeliveries } from "./delivery_log.ts";
-import { GroupNetwork } from "../../multicast/host/group_network.ts";
-import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { MemberLinks } from "./member_links.ts";
+import { Payloads } from "./payload.ts";
 
 /** The maximum number of multicasts in one turn of the event loop. */
 const MAX_MULTICASTS_PER_TURN = 512;
@@ -245,8 +245,10 @@ export class GroupHost {
     return this.#socket.counts.bytes - this.#sentBefore.bytes;
   }
 
-  /** How far the machine's clock has jumped during this run, because it was set or the machine
-   * slept; 0 if it hasn't. */
+  /**
+   * How far the machine's clock has jumped during this run, because it was set or the machine
+   * slept; 0 if it hasn't.
+   */
   get clockJumpMs(): Millis {
     return this.#clock.aheadMs + this.#clock.backMs;
   }

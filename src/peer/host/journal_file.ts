@@ -13,12 +13,12 @@
  */
 
 import { dirname } from "node:path";
+import type { Millis, Order, ProcessId } from "../../base/process.ts";
 import type { Journal } from "../../history/journal.ts";
 import { formatJournal } from "../../history/json_lines.ts";
 import { fileReason } from "../../os/files.ts";
 import { checkWritable } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
-import type { Millis, Order, ProcessId } from "../../base/process.ts";
 
 /** The flush interval. A killed process loses the events since the last flush. */
 const FLUSH_MS: Millis = 200;

@@ -7,8 +7,8 @@
  * supports, so no object is allocated per event.
  */
 
-import type { Journal } from "../../history/journal.ts";
 import type { Millis } from "../../base/process.ts";
+import type { Journal } from "../../history/journal.ts";
 import {
   type Log,
   MAX_LOG_EVENTS,
@@ -57,9 +57,11 @@ export class JournalTransfer {
     return { stop: () => clearInterval(timer) };
   }
 
-  /** Sends everything not yet sent. The journal must no longer grow.
+  /**
+   * Sends everything not yet sent. The journal must no longer grow.
    *
-   * @returns False if the connection ended first. */
+   * @returns False if the connection ended first.
+   */
   async sendRest(): Promise<boolean> {
     for (const part of this.#unsent()) if (!await this.#receiver.send(part)) return false;
     return true;

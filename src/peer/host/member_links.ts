@@ -1,11 +1,11 @@
 /** The links from one process of a run to the others: addresses, link emulation, and partitions. */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Member } from "../../multicast/protocol/views/view.ts";
+import { PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { LinkEmulator } from "../../net/emulation/link_emulator.ts";
 import { leastDelayMs, type LinkSpec } from "../../net/emulation/link_spec.ts";
-import type { Member } from "../../multicast/protocol/views/view.ts";
-import { PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
 import { SidePorts } from "./side_ports.ts";
 
 export interface MemberLinksOptions {

@@ -4,8 +4,8 @@
  */
 
 import { Buffer } from "node:buffer";
-import { MAX_MESSAGE_BYTES } from "../../multicast/protocol/frame.ts";
 import type { ProcessId } from "../../base/process.ts";
+import { MAX_MESSAGE_BYTES } from "../../multicast/protocol/frame.ts";
 
 const TEXT = "the quick brown fox jumps over the lazy dog and the lamp goes on and on; ";
 

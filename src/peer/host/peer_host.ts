@@ -3,36 +3,36 @@
  * runs and fetch journals.
  */
 
-import type { Journal } from "../../history/journal.ts";
+import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
 import { isThrottled } from "../../base/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../base/process.ts";
-import { type Address, formatAddress, isUnspecified } from "../../base/address.ts";
+import type { Journal } from "../../history/journal.ts";
+import type { GroupTraffic } from "../../multicast/host/group_network.ts";
+import { LivenessMonitor } from "../../multicast/host/liveness.ts";
+import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
+import type { Member } from "../../multicast/protocol/views/view.ts";
+import type { ViewSyncEvent } from "../../multicast/protocol/views/view_sync_group.ts";
 import {
   type ControlReply,
   decodeControlRequest,
   type ReportedPath,
   type Start,
 } from "../../multicast/wire/control_messages.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import { loopbackDatagramBytes } from "../../net/datagram_sizes.ts";
 import { type DatagramHandler, DatagramSocket } from "../../net/datagram_socket.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { GroupHost } from "./group_host.ts";
-import type { GroupTraffic } from "../../multicast/host/group_network.ts";
-import { JournalTransfer } from "./journal_transfer.ts";
-import { LivenessMonitor } from "../../multicast/host/liveness.ts";
-import { LoadMeter } from "../../os/process_load.ts";
-import { machineId } from "./machine_id.ts";
-import { crashSelf, pauseSelf } from "./self_faults.ts";
-import { answerProbe, PROBE_FIRST_BYTE } from "../../multicast/wire/probe_datagram.ts";
-import { RunOwner } from "./run_owner.ts";
-import { buildLinks, type LinkSource, minDelays, ownRegion } from "./run_links.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { TcpServer } from "../../net/tcp_server.ts";
 import { isIPv6 } from "../../net/resolve.ts";
 import { resolveReachable } from "../../net/tcp_client.ts";
-import { EMPTY_GROUP_STATS, type GroupStats } from "../../multicast/protocol/views/group_stats.ts";
-import type { ViewSyncEvent } from "../../multicast/protocol/views/view_sync_group.ts";
-import type { Member } from "../../multicast/protocol/views/view.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
+import { LoadMeter } from "../../os/process_load.ts";
+import { GroupHost } from "./group_host.ts";
+import { JournalTransfer } from "./journal_transfer.ts";
+import { machineId } from "./machine_id.ts";
+import { buildLinks, type LinkSource, minDelays, ownRegion } from "./run_links.ts";
+import { RunOwner } from "./run_owner.ts";
+import { crashSelf, pauseSelf } from "./self_faults.ts";
 
 /** The interval of progress reports to the comparison server. */
 const PROGRESS_INTERVAL_MS: Millis = 250;

@@ -7,8 +7,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { waitAtMost } from "../../os/pause.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { waitAtMost } from "../../os/pause.ts";
 
 /** After this much silence, the run ends even if no other server wants the peer. */
 const ABANDON_TIMEOUT_MS: Millis = 60_000;

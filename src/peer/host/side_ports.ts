@@ -11,9 +11,9 @@
  * datagrams over ports reorders them.
  */
 
-import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import type { Millis } from "../../base/process.ts";
 import { decodePorts, encodePorts } from "../../multicast/wire/port_datagram.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
 
 /** Members with a shorter round trip are nearby. A busy member may seem farther away at first. */
 const FAR_MS: Millis = 20;

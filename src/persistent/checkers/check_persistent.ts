@@ -5,12 +5,12 @@
  */
 
 import type { PersistentHistory } from "../history/persistent_history.ts";
+import { Timelines } from "../history/timelines.ts";
+import { checkGroupTime, checkLeaders } from "./leader_terms.ts";
 import { checkLogs } from "./logs.ts";
 import { checkPace } from "./pace.ts";
 import { checkRequestOrder } from "./request_order.ts";
 import { checkTdRule } from "./td_rule.ts";
-import { checkGroupTime, checkLeaders } from "./leader_terms.ts";
-import { Timelines } from "../history/timelines.ts";
 import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** Returns at most one violation per property. */

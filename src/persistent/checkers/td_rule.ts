@@ -13,9 +13,9 @@ import type {
   ReconciledEvent,
   StoredEvent,
 } from "../history/persistent_history.ts";
+import type { KnownRestore, Timeline, Timelines } from "../history/timelines.ts";
 import { MemberLedger } from "./member_ledger.ts";
 import { Membership } from "./membership.ts";
-import type { KnownRestore, Timeline, Timelines } from "../history/timelines.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /**

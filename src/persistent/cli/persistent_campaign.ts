@@ -5,20 +5,20 @@ import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
-import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
+import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import { checkPersistent } from "../checkers/check_persistent.ts";
-import { persistentReport } from "../report/persistent_report.ts";
 import { PERSISTENT_COVERAGE_POINTS, REPLICATION_COVERAGE_POINTS } from "../protocol/coverage.ts";
+import { persistentReport } from "../report/persistent_report.ts";
 import { PERSISTENT_BUGS, type PersistentBug } from "../simulator/persistent_bugs.ts";
-import {
-  noPersistentFaultCounts,
-  type PersistentSimulationOptions,
-} from "../simulator/persistent_simulation_options.ts";
 import {
   PersistentSimulation,
   type PersistentSimulationResult,
 } from "../simulator/persistent_simulation.ts";
+import {
+  noPersistentFaultCounts,
+  type PersistentSimulationOptions,
+} from "../simulator/persistent_simulation_options.ts";
 import { drawPersistentRun } from "../simulator/persistent_swarm.ts";
 import {
   drawReplicatedRun,

@@ -17,9 +17,11 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { checkValidUtf8, quote } from "../../cli/quote.ts";
-import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
+import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
 import { readSettings, type Warn } from "../../cli/config_files/config_file.ts";
+import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
+import { checkValidUtf8, quote } from "../../cli/quote.ts";
 import {
   parseAddress,
   parseLenientAddress,
@@ -28,9 +30,7 @@ import {
 import { parseSeconds } from "../../cli/values/numbers.ts";
 import { parsePath } from "../../cli/values/path.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
-import type { Address } from "../../base/address.ts";
 import { inContext, readTextFile } from "../../os/files.ts";
-import type { Millis } from "../../base/process.ts";
 import { isMemberId, MAX_ID } from "../protocol/messages.ts";
 
 const MAX_FILE_BYTES = 64 * 1024;

@@ -1,8 +1,4 @@
-/**
- * The options of `simulate persistent`.
- *
- * @module
- */
+/** The options of `simulate persistent`. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";

@@ -7,11 +7,18 @@
  */
 
 import { addAbortListener } from "node:events";
-import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
+import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { explainWrongServer } from "../../net/identify_server.ts";
+import { externalHosts } from "../../net/own_addresses.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { pause } from "../../os/pause.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
-import { type Address, formatAddress, isLoopback } from "../../base/address.ts";
+import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
+import { isNoLeaderReply } from "../wire/no_leader.ts";
 import {
   type CoordinatorReply,
   type CoordinatorRequest,
@@ -27,13 +34,6 @@ import {
   ProtocolMismatch,
 } from "./coordinator_selector.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
-import { externalHosts } from "../../net/own_addresses.ts";
-import { pause } from "../../os/pause.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import { connectTcp } from "../../net/tcp_client.ts";
-import { explainWrongServer } from "../../net/identify_server.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { isNoLeaderReply } from "../wire/no_leader.ts";
 
 export interface RequestOptions {
   /**
@@ -42,9 +42,11 @@ export interface RequestOptions {
    * @default {10000}
    */
   readonly timeoutMs?: number;
-  /** Whether to try each coordinator only once.
+  /**
+   * Whether to try each coordinator only once.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isOnce?: boolean;
   /** Cancels the request. */
   readonly signal?: AbortSignal;

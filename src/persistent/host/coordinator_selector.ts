@@ -3,10 +3,10 @@
  * the next when it fails.
  */
 
-import { RejectedError } from "../../net/authenticator.ts";
-import { shortReason } from "../../net/tcp_errors.ts";
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { RejectedError } from "../../net/authenticator.ts";
+import { shortReason } from "../../net/tcp_errors.ts";
 
 /** The address of a group's coordinator, or of several that each accept any request. */
 export type Coordinators = Address | readonly Address[];

@@ -16,21 +16,15 @@
  * may jump ahead, either because the machine slept or because it was set, which the host reports.
  */
 
-import type { Millis } from "../../base/process.ts";
 import type { Address } from "../../base/address.ts";
-import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
+import type { Millis } from "../../base/process.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { DeliveryLink } from "./delivery_link.ts";
 import { DeliveryLinks } from "./delivery_links.ts";
 import { FencingTokens } from "./fencing.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "./limits.ts";
 import { MembershipRules } from "./membership_rules.ts";
-import { isOutbound } from "./outbound_address.ts";
-import { Presence } from "./presence.ts";
-import { type PushOptions, PushScheduler } from "./push_scheduler.ts";
-import { Recovery } from "./recovery.ts";
-import { type Member, Roster } from "./roster.ts";
-import type { LogPosition, StoreHistory } from "./store_history.ts";
+import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
 import {
   type MemberId,
   type Message,
@@ -39,6 +33,12 @@ import {
   type Request,
   startsSession,
 } from "./messages.ts";
+import { isOutbound } from "./outbound_address.ts";
+import { Presence } from "./presence.ts";
+import { type PushOptions, PushScheduler } from "./push_scheduler.ts";
+import { Recovery } from "./recovery.ts";
+import { type Member, Roster } from "./roster.ts";
+import type { LogPosition, StoreHistory } from "./store_history.ts";
 import { cursorAfterReturn, latestTime, prunableUpTo, SteadyClock } from "./td_rule.ts";
 
 /** A delivery connection is closed and reopened after this many missed heartbeats. */

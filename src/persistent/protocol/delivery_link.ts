@@ -4,8 +4,8 @@
  */
 
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
-import type { Message } from "./messages.ts";
 import type { MessageLog } from "./message_log.ts";
+import type { Message } from "./messages.ts";
 import type { RecentMessages } from "./recent_messages.ts";
 
 /** The limit on the data in flight to one member. */

@@ -4,8 +4,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { DeliveryLink } from "./delivery_link.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
+import type { DeliveryLink } from "./delivery_link.ts";
 import type { CoordinatorOutbox } from "./message_log.ts";
 import type { LinkCloseReason, MemberId } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";

@@ -1,7 +1,9 @@
 /** Validates membership requests and applies them to the roster. */
 
-import type { Millis } from "../../base/process.ts";
 import type { Address } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
+import type { MessageLog } from "./message_log.ts";
 import {
   MAX_MEMBERS,
   type MemberStatus,
@@ -9,13 +11,11 @@ import {
   type RegisterRequest,
   type Request,
 } from "./messages.ts";
-import type { MessageLog } from "./message_log.ts";
-import type { Member, Roster } from "./roster.ts";
-import type { cursorAfterReturn } from "./td_rule.ts";
-import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { describeLocation } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";
+import type { Member, Roster } from "./roster.ts";
+import type { cursorAfterReturn } from "./td_rule.ts";
 
 export interface Refusal {
   readonly reason: string;

@@ -4,8 +4,8 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import type { MemberId, Message } from "./messages.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
+import type { MemberId, Message } from "./messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "./store_history.ts";
 
 interface Answer {

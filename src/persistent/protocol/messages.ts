@@ -162,8 +162,10 @@ export type Reply = OkReply | ErrorReply;
 export interface Message {
   /** Numbers the messages of a store consecutively from 1. */
   readonly seq: number;
-  /** When the request was handled: whole milliseconds since the epoch on the coordinator's clock.
-   * It never decreases. */
+  /**
+   * When the request was handled: whole milliseconds since the epoch on the coordinator's clock.
+   * It never decreases.
+   */
   readonly at: number;
   readonly sender: MemberId;
   readonly payload: Uint8Array;

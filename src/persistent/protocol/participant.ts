@@ -14,9 +14,9 @@
  * - Log and clock: `logged`, `acknowledgement`.
  */
 
+import { type Address, isUnspecified } from "../../base/address.ts";
 import { assert } from "../../base/assert.ts";
 import type { Millis } from "../../base/process.ts";
-import { type Address, isUnspecified } from "../../base/address.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import {
   applyMarker,

@@ -1,10 +1,10 @@
 /** A heartbeat failure detector for the members, which tolerates pauses and clock jumps. */
 
 import type { Millis } from "../../base/process.ts";
-import type { Member, Roster } from "./roster.ts";
-import type { SteadyClock } from "./td_rule.ts";
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { MISSED_HEARTBEATS } from "./limits.ts";
+import type { Member, Roster } from "./roster.ts";
+import type { SteadyClock } from "./td_rule.ts";
 
 /**
  * The coordinator reads the clock at least once per heartbeat interval. A gap of more than this

@@ -4,10 +4,10 @@
  */
 
 import type { Millis } from "../../base/process.ts";
-import { ReconnectBackoff } from "./reconnect_backoff.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
-import type { MemberId } from "./messages.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
+import type { MemberId } from "./messages.ts";
+import { ReconnectBackoff } from "./reconnect_backoff.ts";
 
 /** The progress of a member's session. */
 interface Progress {

@@ -79,8 +79,10 @@ export class SteadyClock {
   #setAt: Millis = -Infinity;
   #setMs: Millis = 0;
 
-  /** @param latest The latest time in the store.
-   * @param now The host's clock, which never goes back during a run. */
+  /**
+   * @param latest The latest time in the store.
+   * @param now The host's clock, which never goes back during a run.
+   */
   constructor(latest: Millis, now: Millis) {
     this.#latest = latest;
     this.#aheadMs = Math.max(0, latest - now);

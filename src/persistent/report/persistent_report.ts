@@ -1,14 +1,5 @@
 /** Builds the report data for a persistent multicast run from its history. */
 
-import type {
-  MemberNumber,
-  MembershipChange,
-  PersistentEvent,
-  PersistentHistory,
-  ReconciledEvent,
-  StoredEvent,
-} from "../history/persistent_history.ts";
-import { Timelines } from "../history/timelines.ts";
 import type { Millis } from "../../base/process.ts";
 import {
   type FoundViolation,
@@ -18,9 +9,20 @@ import {
   simulatedRunReport,
   truncateText,
 } from "../../report/simulated_run.ts";
+import type {
+  MemberNumber,
+  MembershipChange,
+  PersistentEvent,
+  PersistentHistory,
+  ReconciledEvent,
+  StoredEvent,
+} from "../history/persistent_history.ts";
+import { Timelines } from "../history/timelines.ts";
 
-/** A run of a persistent multicast. Times are in milliseconds since its start, on the observer's
- * clock. */
+/**
+ * A run of a persistent multicast. Times are in milliseconds since its start, on the observer's
+ * clock.
+ */
 export interface PersistentReport extends SimulatedRunReport {
   /** The names of the participants. */
   readonly members: readonly string[];

@@ -6,8 +6,8 @@
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
-import type { Message } from "../protocol/messages.ts";
 import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";
+import type { Message } from "../protocol/messages.ts";
 import { decodeText } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 

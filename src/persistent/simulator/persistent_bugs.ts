@@ -3,12 +3,12 @@
  * detail. Most of them occur in real programs.
  */
 
+import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts";
 import { DeliveryLink, type MessageSource, type Window } from "../protocol/delivery_link.ts";
 import type { CoordinatorOutbox, MessageLog } from "../protocol/message_log.ts";
-import type { Address } from "../../base/address.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
 import type { Reconnection } from "../protocol/td_rule.ts";

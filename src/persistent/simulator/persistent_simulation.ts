@@ -6,32 +6,32 @@
  * and all online members must catch up within a time limit (liveness).
  */
 
-import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
 import type { Address } from "../../base/address.ts";
 import { BrokenInvariant } from "../../base/assert.ts";
+import type { Millis } from "../../base/process.ts";
+import type { Costs } from "../../simulation/simulator/costs.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
+import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
+import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import { MISSED_HEARTBEATS } from "../protocol/limits.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { Millis } from "../../base/process.ts";
+import type { CoordinatorGroup } from "./coordinator_group.ts";
+import type { BlockMode, Site } from "./firewalls.ts";
+import { DEFAULT_GIVE_UP_MS, DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import {
   noPersistentFaultCounts,
   type PersistentFaultCounts,
   type PersistentSimulationOptions,
   REAL_PROTOCOLS,
 } from "./persistent_simulation_options.ts";
-import { WaitTracker } from "./wait_tracker.ts";
-import { DEFAULT_GIVE_UP_MS, DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
-import { SimulatedTcpNetwork } from "./simulated_connection.ts";
-import type { CoordinatorGroup } from "./coordinator_group.ts";
-import type { BlockMode, Site } from "./firewalls.ts";
-import { SingleCoordinator } from "./single_coordinator.ts";
-import { ReplicatedCoordinators } from "./replication/replicated_coordinators.ts";
 import type { ParticipantMachine, PersistentWorld } from "./persistent_world.ts";
+import { ReplicatedCoordinators } from "./replication/replicated_coordinators.ts";
+import { SimulatedTcpNetwork } from "./simulated_connection.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";
-import type { Costs } from "../../simulation/simulator/costs.ts";
-import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
-import { randomStream } from "../../simulation/simulator/streams.ts";
+import { SingleCoordinator } from "./single_coordinator.ts";
+import { WaitTracker } from "./wait_tracker.ts";
 
 /** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as const;

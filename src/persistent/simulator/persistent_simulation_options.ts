@@ -32,9 +32,9 @@ import {
   type CoordinatorParts,
 } from "../protocol/coordinator.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "../protocol/limits.ts";
+import type { LogState } from "../protocol/log_state.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { LogState } from "../protocol/log_state.ts";
 import { Participant } from "../protocol/participant.ts";
 import type { Refusal } from "./firewalls.ts";
 import {
@@ -221,8 +221,10 @@ export const PERSISTENT_FAULT_KNOBS = {
   ),
   /** The duplicate arrives on another connection. */
   repeatRate: fault("--repeats", SHARE, 0, "Share of granted requests that arrive a second time"),
-  /** If this is above 0, half of the requests that are in flight when they time out, or when their process
-   * crashes, also arrive late. */
+  /**
+   * If this is above 0, half of the requests that are in flight when they time out, or when their process
+   * crashes, also arrive late.
+   */
   lateRate: fault(
     "--late-requests",
     SHARE,

@@ -19,8 +19,10 @@ const STREAM = { run: 6, firewalls: 9, late: 21, store: 22 } as const;
 /** A message rarely takes longer than this multiple of the mean delay. */
 export const DELAY_TAIL_FACTOR = 20;
 
-/** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can express them exactly. */
+/**
+ * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
+ * command line can express them exactly.
+ */
 export function drawPersistentRun(seed: number): PersistentSimulationOptions {
   const random = new Random([seed, STREAM.run]);
   const isOn = (probability = 0.6) => random.chance(probability);

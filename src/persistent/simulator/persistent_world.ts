@@ -9,7 +9,6 @@ import type { MemberView } from "../protocol/coordinator.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorGroup } from "./coordinator_group.ts";
 import type { BlockMode } from "./firewalls.ts";
-import type { WaitTracker } from "./wait_tracker.ts";
 import type {
   PersistentFaultCounts,
   PersistentSimulationOptions,
@@ -20,6 +19,7 @@ import type {
   DeliveryConnection,
   SimulatedTcpNetwork,
 } from "./simulated_connection.ts";
+import type { WaitTracker } from "./wait_tracker.ts";
 
 /** A participant's machine, as the network sees it. */
 export interface ParticipantMachine {

@@ -8,12 +8,12 @@ import type { MemberId, Reply, Request } from "../protocol/messages.ts";
 import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
 import { Recovery } from "../protocol/recovery.ts";
 import type { History, LogPosition, Timeline } from "../protocol/store_history.ts";
-import type { PersistentBug } from "./planted_bug.ts";
 import {
   type PersistentFactories,
   REAL_PROTOCOLS,
   withParts,
 } from "./persistent_simulation_options.ts";
+import type { PersistentBug } from "./planted_bug.ts";
 
 /** Each comment compares the correct behaviour with the bug. */
 export const RECOVERY_BUGS: readonly PersistentBug[] = [

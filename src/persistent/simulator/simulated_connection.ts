@@ -5,14 +5,14 @@
  * through.
  */
 
+import type { Millis } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { LinkCloseReason, Message, Reply, Request } from "../protocol/messages.ts";
 import type { OpenParams } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
-import type { Millis } from "../../base/process.ts";
-import type { Random } from "../../base/random.ts";
 import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./firewalls.ts";
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
-import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
 /** The longest time to notice a broken connection. */
 export const NOTICE_MAX_MS: Millis = 200;

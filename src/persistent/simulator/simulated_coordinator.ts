@@ -3,20 +3,20 @@
  * step and is restarted.
  */
 
-import type { PersistentEvent } from "../history/persistent_history.ts";
-import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
-import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
 import type { Address } from "../../base/address.ts";
-import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
+import type { PersistentEvent } from "../history/persistent_history.ts";
+import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
+import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
+import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
+import type { Timeline } from "../protocol/store_history.ts";
 import { grantedEvent, reconciledEvent } from "./granted_event.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import { overriddenLimits, type PersistentFactories } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
-import type { Timeline } from "../protocol/store_history.ts";
 import type { ConnectionEnd, DeliveryAnswer, RequestConnection } from "./simulated_connection.ts";
 import { type ServedLink, SimulatedLinks } from "./simulated_links.ts";
 import { SimulatedStore } from "./simulated_store.ts";

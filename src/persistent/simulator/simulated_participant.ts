@@ -3,15 +3,15 @@
  * restarted.
  */
 
-import type { MemberNumber } from "../history/persistent_history.ts";
 import type { Address } from "../../base/address.ts";
-import type { MemberId, Reply, Request } from "../protocol/messages.ts";
-import type { Command, Participant } from "../protocol/participant.ts";
-import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
+import type { MemberNumber } from "../history/persistent_history.ts";
+import type { MemberId, Reply, Request } from "../protocol/messages.ts";
+import type { Command, Participant } from "../protocol/participant.ts";
+import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { BlockMode } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
 import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";

@@ -1,14 +1,10 @@
-/**
- * The coordinator's disk. It outlives the coordinator's process; the open batch doesn't.
- *
- * @module
- */
+/** The coordinator's disk. It outlives the coordinator's process; the open batch doesn't. */
 
+import type { Millis } from "../../base/process.ts";
 import { MemoryMessageLog } from "../protocol/memory_message_log.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type Deletion, recordDeletion, type StoreHistory } from "../protocol/store_history.ts";
-import type { Millis } from "../../base/process.ts";
 
 /** The hooks that the store calls around a commit. */
 export interface StoreHost {

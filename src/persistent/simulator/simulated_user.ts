@@ -1,8 +1,8 @@
 /** The user of a participant, who registers, sends, disconnects, and reconnects after about td. */
 
-import type { CommandName } from "../protocol/participant_states.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { CommandName } from "../protocol/participant_states.ts";
 import { encodeText } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { CommandOutcome, SimulatedParticipant } from "./simulated_participant.ts";

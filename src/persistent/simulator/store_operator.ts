@@ -37,9 +37,11 @@ export class StoreOperator {
     this.#store = store;
   }
 
-  /** Schedules the backups, restores and deletions of a run.
+  /**
+   * Schedules the backups, restores and deletions of a run.
    *
-   * @param stop Kills the coordinator, unless it is down. */
+   * @param stop Kills the coordinator, unless it is down.
+   */
   plan(stop: () => void): void {
     const { time, options: { faults, faultPeriodMs } } = this.#world;
     const random = this.#random;

@@ -5,10 +5,10 @@
  * of all messages. The bytes are the same as the library's.
  */
 
-import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { MAX_FRAME_BYTES } from "../../codec/framing.ts";
 import { MsgpackReader } from "../../codec/msgpack_reader.ts";
 import { MsgpackWriter } from "../../codec/msgpack_writer.ts";
+import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { MESSAGE_HEADER_BYTES, writeColumns } from "./message_columns.ts";
 
 /**

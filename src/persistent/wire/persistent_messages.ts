@@ -20,19 +20,6 @@
 import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
 import { type Refusals, refusals } from "../../codec/refusals.ts";
 import {
-  ACKNOWLEDGEMENTS,
-  type LinkCloseReason,
-  MAX_MEMBERS,
-  MAX_REQUEST,
-  MAX_TEXT_BYTES,
-  type MemberId,
-  type Message,
-  type Reply,
-  type Request,
-} from "../protocol/messages.ts";
-import type { MemberView } from "../protocol/coordinator.ts";
-import type { OpenParams } from "../protocol/participant.ts";
-import {
   address,
   array,
   boolean,
@@ -48,6 +35,19 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
+import type { MemberView } from "../protocol/coordinator.ts";
+import {
+  ACKNOWLEDGEMENTS,
+  type LinkCloseReason,
+  MAX_MEMBERS,
+  MAX_REQUEST,
+  MAX_TEXT_BYTES,
+  type MemberId,
+  type Message,
+  type Reply,
+  type Request,
+} from "../protocol/messages.ts";
+import type { OpenParams } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { history, logPosition } from "./history_fields.ts";
 import { fromColumns, memberId } from "./message_columns.ts";
@@ -119,8 +119,10 @@ export type CoordinatorReply = Reply | ({ readonly type: "status" } & Coordinato
 
 // --- deliveries: coordinator to participant
 
-/** The first message of a participant that opens a delivery connection itself. The coordinator answers
- * with `open`, or with an `error` and closes. */
+/**
+ * The first message of a participant that opens a delivery connection itself. The coordinator answers
+ * with `open`, or with an `error` and closes.
+ */
 export interface Receive {
   readonly type: "receive";
   readonly id: MemberId;

@@ -5,8 +5,6 @@
  * another. A message that is delivered as soon as it arrives has its delivery half a column after
  * its arrival. So 300 events of six processes need about a hundred columns, and the lines of
  * messages always lean to the right.
- *
- * @module
  */
 
 import { type EventIndex, NONE } from "./event_index.ts";

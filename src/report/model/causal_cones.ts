@@ -4,8 +4,6 @@
  * An event comes before the next one of its process, and a multicast comes before the message's
  * first event at each other process. Lamport 1978, section 1: "happened before" is the transitive
  * closure of these two relations, and events that it doesn't order are concurrent.
- *
- * @module
  */
 
 import { type EventIndex, NONE } from "./event_index.ts";

@@ -2,8 +2,6 @@
  * The deliveries of each process in each round, and the rounds in which they differ.
  *
  * Columns are the rounds in the report; `first` is the round of column 0.
- *
- * @module
  */
 
 import type { DeliveredRounds } from "../event_columns.ts";

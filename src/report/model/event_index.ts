@@ -23,11 +23,15 @@ export class EventIndex {
   readonly processes: number;
   /** By event: its message. */
   readonly messageOf: Int32Array;
-  /** By event: for a receipt, the multicast of its message by another process. The same for a
-   * delivery if its process has no earlier event of the message. Otherwise {@linkcode NONE}. */
+  /**
+   * By event: for a receipt, the multicast of its message by another process. The same for a
+   * delivery if its process has no earlier event of the message. Otherwise {@linkcode NONE}.
+   */
   readonly causeOf: Int32Array;
-  /** By event: for a delivery, the event with which the message became available: its receipt, or
-   * its multicast by the same process. {@linkcode NONE} for other events, and if unknown. */
+  /**
+   * By event: for a delivery, the event with which the message became available: its receipt, or
+   * its multicast by the same process. {@linkcode NONE} for other events, and if unknown.
+   */
   readonly arrivalOf: Int32Array;
   /** By event: for an arrival, the matching delivery; otherwise {@linkcode NONE}. */
   readonly deliveryOf: Int32Array;
@@ -137,8 +141,10 @@ export class EventIndex {
     return this.lane(this.columns.process[event]!)[this.rankOf[event]! + step] ?? NONE;
   }
 
-  /** Whether a message waited between its arrival and this delivery: other events of the process
-   * came first, or time passed. False if its arrival is unknown. */
+  /**
+   * Whether a message waited between its arrival and this delivery: other events of the process
+   * came first, or time passed. False if its arrival is unknown.
+   */
   isHeldBack(delivery: number): boolean {
     const arrival = this.arrivalOf[delivery]!;
     if (arrival === NONE) return false;

@@ -1,8 +1,6 @@
 /**
  * Prepares the flights of a network trace for drawing: a line from lane to lane for each copy of a
  * message.
- *
- * @module
  */
 
 import type { Flight, NetworkTrace } from "../../history/network_trace.ts";
@@ -47,8 +45,10 @@ const TOLERANCE_MS = 0.002;
 /** The quantile that serves as a link's typical delay. */
 const TYPICAL_QUANTILE = 0.1;
 
-/** Prepares the copies. `startAt` is the time of the run's first event, and `isPart` says whether
- * the events are only a part of the run. */
+/**
+ * Prepares the copies. `startAt` is the time of the run's first event, and `isPart` says whether
+ * the events are only a part of the run.
+ */
 export function flightLines(
   index: EventIndex,
   trace: NetworkTrace,

@@ -22,8 +22,10 @@ export interface HoldBack {
    * until the end.
    */
   readonly droppedAt: number;
-  /** The row of its bar, from 0. Bars in a row never overlap, and there are as few rows as
-   * possible. */
+  /**
+   * The row of its bar, from 0. Bars in a row never overlap, and there are as few rows as
+   * possible.
+   */
   readonly row: number;
 }
 

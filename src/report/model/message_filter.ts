@@ -1,8 +1,6 @@
 /**
  * A filter for messages: `2:17`, `2:10-20`, or `2` or `p2` for all of a sender's; several are
  * separated by commas or spaces.
- *
- * @module
  */
 
 /** A range of one sender's messages. */

@@ -1,7 +1,7 @@
 /** The data from which a diagram is drawn, independent of the viewport. */
 
-import type { EventColumns } from "../event_columns.ts";
 import { hasMembershipChange, isDemanded } from "../checked_properties.ts";
+import type { EventColumns } from "../event_columns.ts";
 import type { OrderReport } from "../report_data.ts";
 import { type Axis, type AxisKind, clocksAgree, orderAxis, timeAxis } from "./axis.ts";
 import { EventIndex, NONE } from "./event_index.ts";

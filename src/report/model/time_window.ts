@@ -90,8 +90,10 @@ export class TimeWindow {
     else this.#viewport = this.#around(middle);
   }
 
-  /** Changes the axis, if it is available. The same events stay visible, and so does `event`
-   * (unless it is -1). */
+  /**
+   * Changes the axis, if it is available. The same events stay visible, and so does `event`
+   * (unless it is -1).
+   */
   setAxis(kind: AxisKind, event: number): void {
     if (this.#scene.axes[kind] === null || kind === this.#kind) return;
     const first = this.edge("first");

@@ -1,8 +1,4 @@
-/**
- * The visible part of an axis.
- *
- * @module
- */
+/** The visible part of an axis. */
 
 /** The tolerance for rounding errors, as a fraction of the window. */
 const ROUNDING = 1e-9;

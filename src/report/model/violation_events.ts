@@ -1,11 +1,7 @@
-/**
- * Maps violations to events, and finds where a diagram opens.
- *
- * @module
- */
+/** Maps violations to events, and finds where a diagram opens. */
 
-import { DELIVER } from "../event_columns.ts";
 import { countsEvents, isDemanded } from "../checked_properties.ts";
+import { DELIVER } from "../event_columns.ts";
 import type { ReportedSighting, ReportedVerdict } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Creates DOM elements.
- *
- * @module
- */
+/** Creates DOM elements. */
 
 /**
  * An attribute's value. `true` sets an attribute without a value, `false` and `null` omit it, and a
@@ -55,8 +51,10 @@ export function sectionElement(
 /** The maximum number of pixels in a canvas. Larger canvases get a lower resolution. */
 const PIXELS_MAX = 12e6;
 
-/** Resizes and clears a canvas. Returns a context that paints in CSS pixels; null if the browser
- * has none. */
+/**
+ * Resizes and clears a canvas. Returns a context that paints in CSS pixels; null if the browser
+ * has none.
+ */
 export function context2d(
   canvas: HTMLCanvasElement,
   width: number,

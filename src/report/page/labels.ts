@@ -1,8 +1,4 @@
-/**
- * The names, colours and line styles of runs, which are the same in all plots.
- *
- * @module
- */
+/** The names, colours and line styles of runs, which are the same in all plots. */
 
 import type { OrderReport } from "../report_data.ts";
 

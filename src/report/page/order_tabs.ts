@@ -1,8 +1,4 @@
-/**
- * Tabs that choose the run shown in the diagram and the matrix.
- *
- * @module
- */
+/** Tabs that choose the run shown in the diagram and the matrix. */
 
 import { h } from "./elements.ts";
 import { orderNames } from "./labels.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads and unpacks the data embedded in the page.
- *
- * @module
- */
+/** Reads and unpacks the data embedded in the page. */
 
 import type { EventColumns } from "../event_columns.ts";
 import { EventIndex } from "../model/event_index.ts";

@@ -1,8 +1,4 @@
-/**
- * The section that says how the report was made, with the command that recreates it.
- *
- * @module
- */
+/** The section that says how the report was made, with the command that recreates it. */
 
 import { type Child, h, sectionElement } from "./elements.ts";
 import type { PageContext } from "./section.ts";

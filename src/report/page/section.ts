@@ -10,8 +10,10 @@ export interface LoadedOrder {
   readonly report: OrderReport;
   /** The events in the report; null without logs. */
   readonly events: EventColumns | null;
-  /** The deliveries of each process in the rounds of the report, by process; null without logs.
-   * Shorter for a process whose log ends early. */
+  /**
+   * The deliveries of each process in the rounds of the report, by process; null without logs.
+   * Shorter for a process whose log ends early.
+   */
   readonly rounds: readonly DeliveredRounds[] | null;
 }
 
@@ -23,8 +25,10 @@ export interface PageContext {
   readonly selection: Selection;
 }
 
-/** Creates a section; null if the report has no data for it. The section is added to the document
- * afterwards. */
+/**
+ * Creates a section; null if the report has no data for it. The section is added to the document
+ * afterwards.
+ */
 export type Section = (context: PageContext) => HTMLElement | null;
 
 export interface Selected {

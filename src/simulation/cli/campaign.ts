@@ -16,13 +16,13 @@ import {
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
-import { baselineCosts, readCosts } from "./reference_costs.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { keepRun } from "./keep_run.ts";
-import { Yielder } from "./yielder.ts";
-import { WorkerPool } from "./worker_pool.ts";
+import { baselineCosts, readCosts } from "./reference_costs.ts";
 import { SAVED_RUN } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
+import { WorkerPool } from "./worker_pool.ts";
+import { Yielder } from "./yielder.ts";
 
 export type { CampaignOptions };
 

@@ -1,12 +1,12 @@
 /** The parts that all `simulate` commands share: campaign options, `--bug list` and `--replay`. */
 
+import { formatTable } from "../../base/table.ts";
 import type { Command } from "../../cli/command.ts";
 import { maybe, type OutputOptions, toggle } from "../../cli/options.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { file } from "../../cli/values/path.ts";
-import { runCount, wholeNumber } from "../../cli/values/numbers.ts";
 import { word } from "../../cli/values/keywords.ts";
-import { formatTable } from "../../base/table.ts";
+import { runCount, wholeNumber } from "../../cli/values/numbers.ts";
+import { file } from "../../cli/values/path.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
 import type { BugDescription, CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";

@@ -2,10 +2,10 @@
  * Prints a campaign: violations as they occur, then the totals and a hint about what to do next.
  */
 
+import { formatTable } from "../../base/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { grouped } from "../../report/model/event_text.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
-import { formatTable } from "../../base/table.ts";
 import type { FaultCounts } from "../simulator/faults.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { ComparedCost } from "./compare_costs.ts";

@@ -4,8 +4,8 @@
  */
 
 import { sumBy } from "../../base/sum.ts";
-import { hypergeometricTail } from "./hypergeometric.ts";
 import type { CampaignCosts, CostStats, CostTally } from "./cost_tally.ts";
+import { hypergeometricTail } from "./hypergeometric.ts";
 
 /** The probability that two campaigns of an unchanged protocol are reported as different. */
 const FALSE_ALARM_PROBABILITY = 1e-9;

@@ -1,8 +1,8 @@
 /** Prints the costs of a campaign next to those of an earlier campaign or the baseline. */
 
+import { formatTable } from "../../base/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
-import { formatTable } from "../../base/table.ts";
 import { compareCosts } from "./compare_costs.ts";
 import type { CampaignCosts } from "./cost_tally.ts";
 import type { SimulationTally } from "./simulation_tally.ts";

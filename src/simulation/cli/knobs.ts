@@ -1,8 +1,6 @@
 /**
  * The command-line side of the knobs that simulators declare: parses their options, applies them to a
  * run, and formats the command line that repeats a run.
- *
- * @module
  */
 
 import type { NonEmptyString } from "@optique/core/nonempty";
@@ -12,6 +10,7 @@ import { maybe, renamed } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { bitRate } from "../../cli/values/bit_rate.ts";
 import { plannedCuts, plannedIntervals, plannedMoments } from "../../cli/values/fault_plan.ts";
+import { keywordList, word } from "../../cli/values/keywords.ts";
 import { powerOfTwo, wholeNumber } from "../../cli/values/numbers.ts";
 import {
   byteSize,
@@ -21,7 +20,6 @@ import {
   percentage,
 } from "../../cli/values/quantities.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
-import { keywordList, word } from "../../cli/values/keywords.ts";
 import {
   HOUR_MS,
   type Kind,
@@ -130,8 +128,10 @@ export class KnobSet<Run extends AnyRun> {
     return this.#entries.keys().some((flag) => options[flag] !== undefined);
   }
 
-  /** Returns the run with the given knobs applied. If only one of the two delays is given, the other is
-   * adjusted so that the mean is not below the minimum. */
+  /**
+   * Returns the run with the given knobs applied. If only one of the two delays is given, the other is
+   * adjusted so that the mean is not below the minimum.
+   */
   apply(run: Run, options: OptionValues): Run {
     const settings: Record<string, unknown> = {};
     const faults: Record<string, unknown> = {};

@@ -25,9 +25,11 @@ export async function baselineCosts(
   return (baseline as unknown as Readonly<Record<string, CampaignCosts>>)[name] ?? null;
 }
 
-/** Reads the costs of the last campaign in a file with the output of `--json`.
+/**
+ * Reads the costs of the last campaign in a file with the output of `--json`.
  *
- * @throws {UsageError} if there is none of this protocol and order. */
+ * @throws {UsageError} if there is none of this protocol and order.
+ */
 export async function readCosts(path: string, kind: CampaignKind): Promise<CampaignCosts> {
   const text = await readTextFile(path, LONGEST_FILE_BYTES).catch((error) => {
     throw inputError(error, "--compare");

@@ -4,8 +4,8 @@
  */
 
 import { maybe } from "../../cli/options.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { quote } from "../../cli/quote.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { valueParser } from "../../cli/values/value_parser.ts";
 import { SEED_VERSION } from "../../cli/version.ts";
 import { commandLine } from "../../os/shell_quote.ts";

@@ -12,9 +12,9 @@ import { TraceDraws } from "../simulator/trace_draws.ts";
 import { withOverrides } from "../simulator/with_overrides.ts";
 import { type Campaign, runCampaign } from "./campaign.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
+import { lastMatchingTime } from "./checkpoints.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { Yielder } from "./yielder.ts";
-import { lastMatchingTime } from "./checkpoints.ts";
 
 /** Options that don't affect the run itself. */
 const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([

@@ -3,18 +3,18 @@
  * changes.
  */
 
+import { assert } from "../../base/assert.ts";
 import { oneLine } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD } from "../../cli/version.ts";
-import { assert } from "../../base/assert.ts";
 import type { FileKind } from "../../report/cli/write_report.ts";
 import { type SavedRun, TRACE_PREFIX, writeRun } from "../host/trace_file.ts";
 import { TraceDraws } from "../simulator/trace_draws.ts";
-import type { FinishedRun } from "./finished_run.ts";
 import type { KeptRun } from "./campaign_plan.ts";
-import { Yielder } from "./yielder.ts";
 import { checkpointInterval, recordCheckpoints } from "./checkpoints.ts";
+import type { FinishedRun } from "./finished_run.ts";
 import { allOptions, optionArgs } from "./run_command_line.ts";
+import { Yielder } from "./yielder.ts";
 
 /** Identifies saved runs, so that `--save` overwrites no other kind of file. */
 export const SAVED_RUN: FileKind = { prefix: TRACE_PREFIX, name: "a saved run" };

@@ -4,12 +4,12 @@
  */
 
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import type { KeptRun } from "./campaign_plan.ts";
-import { Yielder } from "./yielder.ts";
+import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { replayCommand } from "./replay_command.ts";
-import { type FailureTest, shrink } from "./shrink.ts";
 import { isAllowed, minimalOptions, shrinkRules, sizeCounts } from "./run_command_line.ts";
+import { type FailureTest, shrink } from "./shrink.ts";
+import { Yielder } from "./yielder.ts";
 
 /** The largest number of candidates to try. */
 const RUNS_MAX = 2000;

@@ -1,13 +1,13 @@
 /** Builds the HTML report of a campaign's run, for all simulators except ordered multicast. */
 
-import { commandLine } from "../../os/shell_quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { BUILD } from "../../cli/version.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
+import { grouped } from "../../report/model/event_text.ts";
 import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import type { ShownRun } from "../../report/simulated_run.ts";
 import type { BugDescription, KeptRun } from "./campaign_plan.ts";
-import { grouped } from "../../report/model/event_text.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { replayCommand } from "./replay_command.ts";
 import { minimalArgs } from "./run_command_line.ts";

@@ -5,9 +5,6 @@
  * even if its defaults or the meaning of its seeds have changed.
  */
 
-import { replaceDurably } from "../../os/durable_file.ts";
-import { fileReason, overwrite, readTextFile } from "../../os/files.ts";
-import type { DirectedLink } from "../../net/emulation/topology.ts";
 import type { Millis } from "../../base/process.ts";
 import {
   array,
@@ -19,6 +16,9 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
+import type { DirectedLink } from "../../net/emulation/topology.ts";
+import { replaceDurably } from "../../os/durable_file.ts";
+import { fileReason, overwrite, readTextFile } from "../../os/files.ts";
 
 const FORMAT = 1;
 

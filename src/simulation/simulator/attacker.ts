@@ -11,13 +11,13 @@
 
 import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
-import { SEALED_OVERHEAD_BYTES } from "../../codec/encryption/envelope.ts";
 import {
   DatagramSeal,
   type DatagramSealOptions,
   SEAL_RULES,
   SESSION_BYTES,
 } from "../../codec/encryption/datagram_seal.ts";
+import { SEALED_OVERHEAD_BYTES } from "../../codec/encryption/envelope.ts";
 
 /** Creates the seal of a process. A planted bug supplies a faulty one. */
 export type MakeSeal = (

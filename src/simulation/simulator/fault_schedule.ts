@@ -4,8 +4,8 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
-import type { Micros } from "./virtual_time.ts";
 import type { Faults, PartitionMode } from "./faults.ts";
+import type { Micros } from "./virtual_time.ts";
 
 /** A directed link. */
 export interface Link {

@@ -3,8 +3,8 @@
  * hash.
  */
 
-import type { FaultKind, FaultSpan } from "../../history/network_trace.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { FaultKind, FaultSpan } from "../../history/network_trace.ts";
 import type { Link } from "./fault_schedule.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The faults that several simulators share. Each is a knob that is off by default.
- *
- * @module
- */
+/** The faults that several simulators share. Each is a knob that is off by default. */
 
 import type { Millis } from "../../base/process.ts";
 import {

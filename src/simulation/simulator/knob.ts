@@ -15,8 +15,6 @@
  * const faults: FaultValues<typeof KNOBS> = { ...faultDefaults(KNOBS), crashes: 2 };
  * console.assert(faults.lossRate === 0);
  * ```
- *
- * @module
  */
 
 import type { FaultPlan } from "../../base/fault_plan.ts";
@@ -114,12 +112,14 @@ export type Flag = `--${string}`;
 /** A knob's option, or its option followed by a former name that is still accepted. */
 type Names<F extends Flag> = F | readonly [flag: F, former: Flag];
 
-/** Where a run stores a knob's value.
+/**
+ * Where a run stores a knob's value.
  *
  * - `fault`: in `run.faults`.
  * - `setting`: in the run itself.
  * - `optional`: in the run itself, and only if the option is given.
- * - `range`: in two fields of the run, the knob's key followed by `MinMs` and by `MaxMs`. */
+ * - `range`: in two fields of the run, the knob's key followed by `MinMs` and by `MaxMs`.
+ */
 export type Scope = "fault" | "setting" | "optional" | "range";
 
 export interface Knob<T = unknown, F extends Flag = Flag, S extends Scope = Scope> {

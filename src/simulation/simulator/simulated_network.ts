@@ -2,10 +2,10 @@
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import { Attacker, type AttackerOptions } from "./attacker.ts";
 import { Bottlenecks, type Capacity } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import { type FaultCounts, type Faults, REORDER_MS } from "./faults.ts";
-import { Attacker, type AttackerOptions } from "./attacker.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** A link of a topology. The run's faults apply on top of the link's own behaviour. */

@@ -18,8 +18,10 @@ export abstract class Simulation {
     return this.time.traceHash;
   }
 
-  /** Runs at most `maxEvents` events, and returns whether the run is over. The outcome doesn't
-   * depend on how the run is split into calls. */
+  /**
+   * Runs at most `maxEvents` events, and returns whether the run is over. The outcome doesn't
+   * depend on how the run is split into calls.
+   */
   advance(maxEvents: number): boolean {
     for (let i = 0; i < maxEvents && !this.isOver; i++) this.runNextEvent();
     return this.isOver;

@@ -3,9 +3,9 @@
  * the run must finish.
  */
 
-import type { FaultSpan } from "../../history/network_trace.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
 import { FaultSpans } from "./fault_spans.ts";
 import { Simulation } from "./simulation.ts";
 import { randomStream } from "./streams.ts";

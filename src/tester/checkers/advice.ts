@@ -3,8 +3,8 @@
  * program failed to survive them, so the advice is phrased as questions.
  */
 
-import { plural } from "../../base/plural.ts";
 import { separates } from "../../base/fault_plan.ts";
+import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import { crashedNodes, type RunRecord } from "../history/run_history.ts";
 import { at, seconds } from "./finding.ts";

@@ -3,8 +3,8 @@
  * its answers were correct.
  */
 
-import { plural } from "../../base/plural.ts";
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
+import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import {
   type Finding,

@@ -3,8 +3,8 @@
  * adds plus some subset of the indeterminate ones.
  */
 
-import { sumBy } from "../../base/sum.ts";
 import { plural } from "../../base/plural.ts";
+import { sumBy } from "../../base/sum.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";
 import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";

@@ -9,12 +9,12 @@
  * be uniform, but they are always causes of its own messages (Hadzilacos and Toueg 1994).
  */
 
+import { briefJson } from "../../base/json_text.ts";
 import { Journal } from "../../history/journal.ts";
 import type { Run } from "../../history/run.ts";
-import { briefJson } from "../../base/json_text.ts";
 import { checkCausal } from "../../multicast/checkers/causal.ts";
-import { checkIntegrity } from "../../multicast/checkers/integrity.ts";
 import { type CheckResult, checkRun } from "../../multicast/checkers/check_run.ts";
+import { checkIntegrity } from "../../multicast/checkers/integrity.ts";
 import { verdictsWithLogNames } from "../../multicast/checkers/log_names.ts";
 import type { Witness } from "../../multicast/checkers/verdict.ts";
 import { MessageIndex } from "../../multicast/history/message_index.ts";

@@ -4,8 +4,8 @@
  * The time taken is linear in the total size of all reads.
  */
 
-import { plural } from "../../base/plural.ts";
 import { briefJson } from "../../base/json_text.ts";
+import { plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Finding, Request, RunRecord } from "../history/run_history.ts";
 import { explainDuplicate, explainMissing } from "./advice.ts";

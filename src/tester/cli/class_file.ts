@@ -14,13 +14,13 @@
 
 import { dirname, resolve } from "node:path";
 import { merge } from "@optique/core/constructs";
+import { describeTrailingSeparator } from "../../cli/config_files/comments.ts";
+import { readEntries, type Warn } from "../../cli/config_files/config_file.ts";
+import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { outputOptions } from "../../cli/options.ts";
 import { parseOptions } from "../../cli/parse_options.ts";
 import { quote } from "../../cli/quote.ts";
-import { describeTrailingSeparator } from "../../cli/config_files/comments.ts";
-import { type Entry, FileSchema } from "../../cli/config_files/file_schema.ts";
-import { readEntries, type Warn } from "../../cli/config_files/config_file.ts";
 import { parseKeyword } from "../../cli/values/keywords.ts";
 import { inContext, readTextFile } from "../../os/files.ts";
 import { commandLine, shellSplit } from "../../os/shell_quote.ts";

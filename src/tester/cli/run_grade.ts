@@ -8,25 +8,25 @@
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { plural } from "../../base/plural.ts";
+import { formatTable } from "../../base/table.ts";
 import { EXIT_FAILURE, inputError } from "../../cli/exit_codes.ts";
 import { printable } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import { LAB_VARIABLE } from "../../cli/terminal/standard_input.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { fileReason } from "../../os/files.ts";
+import { checkTopologyRereadable } from "../../cli/topology_file.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../net/emulation/topologies.ts";
+import { fileReason } from "../../os/files.ts";
+import { spawnSelf } from "../../os/self_command.ts";
+import { isTransient } from "../../os/transient_error.ts";
 import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
-import { formatTable } from "../../base/table.ts";
 import type { Verdict } from "../checkers/check_run.ts";
-import { type Assignment, loadClass } from "./class_file.ts";
 import { findInParallel } from "./checked_run.ts";
+import { type Assignment, loadClass } from "./class_file.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import { testArgs, type TestOptions } from "./test_options.ts";
 import { styleVerdict } from "./test_output.ts";
 import { loadTestTopology } from "./test_settings.ts";
-import { spawnSelf } from "../../os/self_command.ts";
-import { isTransient } from "../../os/transient_error.ts";
-import { checkTopologyRereadable } from "../../cli/topology_file.ts";
 
 /** The default time limit for one program with one workload. */
 const MAX_TIME_MS = 600_000;

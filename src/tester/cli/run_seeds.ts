@@ -1,7 +1,7 @@
 /** Runs `mpcomm test` for one program: tries seeds until one fails, then shrinks that run. */
 
-import { sum } from "../../base/sum.ts";
 import { plural } from "../../base/plural.ts";
+import { sum } from "../../base/sum.ts";
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED, inputError } from "../../cli/exit_codes.ts";
 import { nameList, printable } from "../../cli/quote.ts";
 import { catchSignals } from "../../cli/signals.ts";

@@ -1,8 +1,8 @@
 /** Generates the candidates for shrinking: tests with fewer faults, nodes or requests. */
 
-import { UsageError } from "../../cli/exit_codes.ts";
 import { type FaultPlan, NO_PLAN, restartAfter } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
+import { UsageError } from "../../cli/exit_codes.ts";
 import { firstFaultOption } from "../../multicast/cli/fault_options.ts";
 import { checkTest, type SeededTest, testSize } from "./test_settings.ts";
 

@@ -2,11 +2,11 @@
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
-import { WORKLOADS } from "../protocol/messages.ts";
-import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
 import { quote } from "../../cli/quote.ts";
 import { checkEnvironmentIsInheritable, findStrayArgument } from "../../cli/user_command.ts";
 import { refuseOnWindows } from "../../cli/windows.ts";
+import { WORKLOADS } from "../protocol/messages.ts";
+import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
 
 const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
 

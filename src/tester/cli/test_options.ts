@@ -15,16 +15,16 @@ import type { ValueParser } from "@optique/core/valueparser";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../cli/options.ts";
 import { quote } from "../../cli/quote.ts";
 import { plannedCuts, plannedIntervals, plannedMoments } from "../../cli/values/fault_plan.ts";
+import { keywordList, word } from "../../cli/values/keywords.ts";
 import { link, linkOption } from "../../cli/values/link.ts";
 import { parseSeconds, wholeNumber } from "../../cli/values/numbers.ts";
 import { file } from "../../cli/values/path.ts";
 import { byteSize, duration, percentage } from "../../cli/values/quantities.ts";
 import { topology } from "../../cli/values/topology.ts";
 import { anyText, valueParser } from "../../cli/values/value_parser.ts";
-import { keywordList, word } from "../../cli/values/keywords.ts";
+import { faultListOption } from "../../multicast/cli/fault_options.ts";
 import { formatLinkOverride } from "../../net/emulation/link_spec.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import { faultListOption } from "../../multicast/cli/fault_options.ts";
 import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import {

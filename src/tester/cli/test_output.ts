@@ -4,13 +4,13 @@
  * Everything that comes from the program under test is sanitized for the terminal here.
  */
 
+import { briefJson, truncate } from "../../base/json_text.ts";
 import { plural } from "../../base/plural.ts";
+import { formatTable } from "../../base/table.ts";
 import { printable } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import { commandLine } from "../../os/shell_quote.ts";
-import { briefJson, truncate } from "../../base/json_text.ts";
-import { formatTable } from "../../base/table.ts";
 import type { Verdict } from "../checkers/check_run.ts";
 import { lastDeliveryTimes } from "../checkers/multicast.ts";
 import { SET_SCHEMAS, staleTimes } from "../checkers/sets.ts";

@@ -1,15 +1,15 @@
 /** Builds the report of a test run. For `multicast`, it includes the same diagrams as `compare`. */
 
 import { BUILD } from "../../cli/version.ts";
-import { commandLine } from "../../os/shell_quote.ts";
-import { runEvent } from "../../multicast/cli/run_verdicts.ts";
 import { reportRun } from "../../multicast/cli/multicast_report.ts";
+import { runEvent } from "../../multicast/cli/run_verdicts.ts";
+import { commandLine } from "../../os/shell_quote.ts";
 import { type OrderReport, REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import { checkDeliveries } from "../checkers/multicast.ts";
 import { nodeName } from "../protocol/messages.ts";
-import { testRunReport } from "../report/test_run_report.ts";
 import { describeSummary } from "../report/run_summary.ts";
+import { testRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
 

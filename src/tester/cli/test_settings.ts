@@ -1,17 +1,17 @@
 /** Validates a test's options and converts them to the settings of its runs. */
 
+import type { FaultPlan } from "../../base/fault_plan.ts";
+import type { Millis } from "../../base/process.ts";
+import { Random } from "../../base/random.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
 import { loadTopology } from "../../cli/topology_file.ts";
-import type { Warn } from "../../cli/config_files/config_file.ts";
 import { checkPlan } from "../../cli/values/fault_plan.ts";
+import { firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
 import { LinkModel } from "../../net/emulation/link_model.ts";
 import { combineLinks, holdBackMs, PERFECT_LINK } from "../../net/emulation/link_spec.ts";
 import { regionOf, type Topology } from "../../net/emulation/topology.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
-import type { FaultPlan } from "../../base/fault_plan.ts";
-import type { Millis } from "../../base/process.ts";
-import { Random } from "../../base/random.ts";
-import { firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
 import { type Claims, interimVerdict } from "../checkers/check_run.ts";
 import type { TestRunSettings } from "../host/test_run_host.ts";
 import { NEIGHBOURHOODS, REQUESTS_MAX, type WorkloadName } from "../protocol/messages.ts";

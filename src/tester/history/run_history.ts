@@ -1,8 +1,8 @@
 /** The history of a test run, and the queries that checkers and reports share. */
 
-import type { FaultSpan } from "../../history/network_trace.ts";
 import { restartAfter } from "../../base/fault_plan.ts";
 import type { Millis } from "../../base/process.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
 import { linksBetween } from "../../multicast/history/fault_trace.ts";
 import type { Flight, Request, RunRecord } from "../protocol/run_record.ts";
 

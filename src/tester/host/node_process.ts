@@ -1,15 +1,15 @@
 /** One copy of the program under test: its process, its three streams, and their errors. */
 
 import type { Buffer } from "node:buffer";
+import type { Millis } from "../../base/process.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import { signalGroup } from "../../os/process_groups.ts";
-import type { Millis } from "../../base/process.ts";
 import type { Diagnostic } from "../protocol/answers.ts";
 import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
 import type { NodeError } from "../protocol/run_record.ts";
 import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
-import { type ProcessTree, type Reaper, TAG_VARIABLE } from "./reaper.ts";
 import { type NodeChild, spawnNode } from "./node_child.ts";
+import { type ProcessTree, type Reaper, TAG_VARIABLE } from "./reaper.ts";
 
 /** The program under test. */
 export interface Program {

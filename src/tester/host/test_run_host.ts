@@ -1,13 +1,13 @@
 /** Executes a test run with real processes, in real time. */
 
-import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { Millis } from "../../base/process.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { TranscriptData } from "../history/run_history.ts";
-import { type Phase, TestRun, type TestRunSettings } from "../protocol/test_run.ts";
 import type { NodeError, RunRecord } from "../protocol/run_record.ts";
+import { type Phase, TestRun, type TestRunSettings } from "../protocol/test_run.ts";
 import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
-import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
 import { Reaper } from "./reaper.ts";
+import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
 
 export type { Phase, Program, TestRunSettings, TranscriptListener };
 export type { Finding, Flight, RunRecord, StderrLine } from "../history/run_history.ts";

@@ -8,8 +8,8 @@ import type { Random } from "../../base/random.ts";
 import type { Diagnostic } from "./answers.ts";
 import { APPLICATION, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
 import { type Link, Network, type Packet } from "./network.ts";
-import { createServices, type Service } from "./services.ts";
 import type { Fate, Flight } from "./run_record.ts";
+import { createServices, type Service } from "./services.ts";
 
 export interface RouterOutbox {
   /** Writes a line to a node. The line has no newline yet. */

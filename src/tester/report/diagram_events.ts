@@ -1,12 +1,12 @@
 /** The events of a test run in one sequence, for its space-time diagram. */
 
-import type { FaultSpan } from "../../history/network_trace.ts";
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
+import { excerptStart } from "../../report/checked_properties.ts";
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
 import { faultSteps } from "../../report/model/steps/fault_steps.ts";
 import { roundToMicros } from "../../report/simulated_run.ts";
-import { excerptStart } from "../../report/checked_properties.ts";
 import {
   allNodes,
   type Fate,

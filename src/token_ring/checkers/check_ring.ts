@@ -1,10 +1,7 @@
 /** Checks the history of a token ring, with one checker per property. */
 
-import { formatTime } from "../../history/violation_location.ts";
 import type { ProcessId } from "../../base/process.ts";
-import { type Finding, findingAt } from "./finding.ts";
-import { findDisruption } from "./majority.ts";
-import { findDelay } from "./latency.ts";
+import { formatTime } from "../../history/violation_location.ts";
 import type {
   LockAsked,
   LockGranted,
@@ -14,6 +11,9 @@ import type {
   RingProperty,
   TokenArrived,
 } from "../history/ring_history.ts";
+import { type Finding, findingAt } from "./finding.ts";
+import { findDelay } from "./latency.ts";
+import { findDisruption } from "./majority.ts";
 
 export interface RingViolation extends Finding {
   readonly property: RingProperty;
@@ -41,8 +41,10 @@ interface Use {
   endAt: number;
 }
 
-/** Checks that no two uses overlap. Grants are in chronological order, so each need only be
- * compared with the earlier use that ended last. */
+/**
+ * Checks that no two uses overlap. Grants are in chronological order, so each need only be
+ * compared with the earlier use that ended last.
+ */
 export function checkExclusion({ events }: RingHistory): RingViolation | null {
   const uses = new Map<number, Use>();
   for (const event of events) {

@@ -1,11 +1,7 @@
-/**
- * The result type shared by the token ring's checkers.
- *
- * @module
- */
+/** The result type shared by the token ring's checkers. */
 
-import type { ViolationLocation } from "../../history/violation_location.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { ViolationLocation } from "../../history/violation_location.ts";
 
 /** Evidence that a property was violated. */
 export interface Finding {

@@ -2,8 +2,8 @@
  * Checks a token ring under a persistent fault that leaves a majority of its machines connected.
  */
 
-import { formatTime } from "../../history/violation_location.ts";
 import type { Millis } from "../../base/process.ts";
+import { formatTime } from "../../history/violation_location.ts";
 import type {
   LockAsked,
   PersistentFault,

@@ -1,17 +1,17 @@
 /** Waits for the lock, runs a command while holding it, and then releases it. */
 
-import { CommandError } from "../../os/find_command.ts";
-import type { GuardedCommand } from "../host/guard/guarded_command.ts";
-import { ignoresHangUp } from "../../os/hang_up.ts";
-import { pause } from "../../os/pause.ts";
-import { AwakeTimer } from "../host/awake_timer.ts";
-import type { LockListener } from "../host/ring_lock.ts";
 import { printable } from "../../cli/quote.ts";
 import type { Signals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { describeNoQuorum } from "./tokenring_output.ts";
-import type { RingEntry } from "../host/ring_entry.ts";
+import { CommandError } from "../../os/find_command.ts";
+import { ignoresHangUp } from "../../os/hang_up.ts";
+import { pause } from "../../os/pause.ts";
 import { watchSigusr1 } from "../../os/sigusr1.ts";
+import { AwakeTimer } from "../host/awake_timer.ts";
+import type { GuardedCommand } from "../host/guard/guarded_command.ts";
+import type { RingEntry } from "../host/ring_entry.ts";
+import type { LockListener } from "../host/ring_lock.ts";
+import { describeNoQuorum } from "./tokenring_output.ts";
 
 /** Signals that are forwarded to the command, in addition to SIGUSR1. */
 const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;

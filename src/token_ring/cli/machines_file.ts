@@ -1,14 +1,14 @@
 /** Loads the machines file of a token ring, and resolves the options that refer to it. */
 
-import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import { type Address, formatAddress } from "../../base/address.ts";
 import type { Warn } from "../../cli/config_files/config_file.ts";
-import { nameList } from "../../cli/quote.ts";
-import { VoteFileError } from "../host/ring_node.ts";
 import { inputError, UsageError } from "../../cli/exit_codes.ts";
+import { loadMembers, MEMBERS_MAX } from "../../cli/members_file.ts";
+import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
-import { type Address, formatAddress } from "../../base/address.ts";
 import { MAX_RING_NODES, type RingMachine, toLines } from "../host/ring_machines.ts";
+import { VoteFileError } from "../host/ring_node.ts";
 
 /**
  * Reads the file.

@@ -8,13 +8,13 @@ import { type FinishedRun, simulatorViolations } from "../../simulation/cli/fini
 import { serveRuns } from "../../simulation/cli/run_worker.ts";
 import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_report.ts";
 import { checkRing } from "../checkers/check_ring.ts";
+import { RING_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { ringReport } from "../report/ring_report.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
-import { RING_COVERAGE_POINTS } from "../protocol/coverage.ts";
 import { RING_COSTS } from "../simulator/ring_costs.ts";
 import { noRingFaultCounts } from "../simulator/ring_faults.ts";
-import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
 import { RingSimulation, type RingSimulationResult } from "../simulator/ring_simulation.ts";
+import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
 import { RECOVERY_LEASES } from "../simulator/ring_simulation_options.ts";
 import { drawRingRun } from "../simulator/ring_swarm.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * The options of `simulate tokenring`.
- *
- * @module
- */
+/** The options of `simulate tokenring`. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";

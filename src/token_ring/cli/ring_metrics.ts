@@ -1,8 +1,4 @@
-/**
- * The metrics of a node of a token ring.
- *
- * @module
- */
+/** The metrics of a node of a token ring. */
 
 import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
 import { counter, gauge, type Metrics } from "../../os/metrics.ts";

@@ -1,16 +1,17 @@
 /** Runs `mpcomm tokenring`: an interactive node, or the `status` query to a running node. */
 
+import { UsageError } from "../../cli/exit_codes.ts";
+import { nameList } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
 import { Prompt } from "../../cli/terminal/prompt.ts";
-import { nameList } from "../../cli/quote.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { UsageError } from "../../cli/exit_codes.ts";
+import { hintIfAlone, warnIfBoundToLoopback, warnIfExposed } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
+import { openPermanentNode } from "../host/permanent_node.ts";
 import { RingClient } from "../host/ring_client.ts";
 import { localNodeAddress, type RingMachine } from "../host/ring_machines.ts";
 import type { RingEvent, RingNode } from "../host/ring_node.ts";
-import { openPermanentNode } from "../host/permanent_node.ts";
 import {
   asUsageError,
   findNodeIndex,
@@ -22,7 +23,6 @@ import { RING_METRICS } from "./ring_metrics.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
 import { TokenringSession } from "./tokenring_session.ts";
-import { hintIfAlone, warnIfBoundToLoopback, warnIfExposed } from "../../cli/warnings.ts";
 
 /** The indices of a node and of its preferred successor in the file. */
 interface RingPosition {

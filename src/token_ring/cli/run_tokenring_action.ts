@@ -2,15 +2,15 @@
  * Runs `mpcomm tokenring ... start`, `lock` and `unlock`, which send a command to the running node.
  */
 
-import { createAuthenticator } from "../../cli/secret_option.ts";
 import { printable } from "../../cli/quote.ts";
+import { createAuthenticator } from "../../cli/secret_option.ts";
 import { catchSignals } from "../../cli/signals.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
-import { AwakeTimer } from "../host/awake_timer.ts";
 import { RejectedError } from "../../net/authenticator.ts";
+import { AwakeTimer } from "../host/awake_timer.ts";
 import { RingClient } from "../host/ring_client.ts";
-import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
 import type { RingCommand } from "../host/ring_lock.ts";
+import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
 import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";

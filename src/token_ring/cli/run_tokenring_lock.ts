@@ -1,8 +1,14 @@
 /** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
+import { printable } from "../../cli/quote.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
+import { catchSignals } from "../../cli/signals.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 import { CommandError } from "../../os/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
+import { enterRing } from "../host/ring_entry.ts";
+import type { TokenRingHostOptions } from "../host/ring_node.ts";
 import { LockedRun, type LockedRunResult } from "./locked_run.ts";
 import {
   asUsageError,
@@ -11,13 +17,7 @@ import {
   resolveListenAddress,
   resolveNext,
 } from "./machines_file.ts";
-import { catchSignals } from "../../cli/signals.ts";
-import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
-import { printable } from "../../cli/quote.ts";
-import { enterRing } from "../host/ring_entry.ts";
-import type { TokenRingHostOptions } from "../host/ring_node.ts";
-import { checkEnvironmentIsInheritable } from "../../cli/user_command.ts";
 
 /** Exit code: the lock is taken, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
 export const EXIT_BUSY = 75;

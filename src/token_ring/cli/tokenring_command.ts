@@ -1,8 +1,4 @@
-/**
- * `mpcomm tokenring`: mutual exclusion between machines.
- *
- * @module
- */
+/** `mpcomm tokenring`: mutual exclusion between machines. */
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";

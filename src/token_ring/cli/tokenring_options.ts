@@ -1,16 +1,10 @@
-/**
- * The command-line options of `mpcomm tokenring`.
- *
- * @module
- */
+/** The command-line options of `mpcomm tokenring`. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
-import { MAX_LEASE_MS } from "../host/vote_file_format.ts";
-import { RING_COMMANDS } from "../host/ring_lock.ts";
 import {
   defaulted,
   maybe,
@@ -21,11 +15,13 @@ import {
 } from "../../cli/options.ts";
 import { secretOptions } from "../../cli/secret_option.ts";
 import { serviceOptions } from "../../cli/service.ts";
-import { duration } from "../../cli/values/quantities.ts";
-import { anyText } from "../../cli/values/value_parser.ts";
 import { listenAddress } from "../../cli/values/address.ts";
 import { name, names, word } from "../../cli/values/keywords.ts";
 import { file } from "../../cli/values/path.ts";
+import { duration } from "../../cli/values/quantities.ts";
+import { anyText } from "../../cli/values/value_parser.ts";
+import { RING_COMMANDS } from "../host/ring_lock.ts";
+import { MAX_LEASE_MS } from "../host/vote_file_format.ts";
 
 export const parser = merge(
   object("Arguments", {

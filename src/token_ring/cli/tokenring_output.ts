@@ -3,11 +3,11 @@
  * command.
  */
 
-import { describeRefusals } from "../../cli/warnings.ts";
 import { type Address, formatAddress } from "../../base/address.ts";
-import type { RingEvent, RingNodeStatus } from "../host/ring_node.ts";
 import { nameList } from "../../cli/quote.ts";
 import { SessionOutput } from "../../cli/terminal/session_output.ts";
+import { describeRefusals } from "../../cli/warnings.ts";
+import type { RingEvent, RingNodeStatus } from "../host/ring_node.ts";
 
 /** The minimum interval between two tokens in text output. */
 const TOKEN_PRINT_INTERVAL_MS = 1000;

@@ -3,6 +3,7 @@
  * answers each once.
  */
 
+import { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import type {
   CommandHandler,
   CommandListener,
@@ -10,7 +11,6 @@ import type {
   LockListener,
 } from "../host/ring_lock.ts";
 import type { RingEvent, RingNode } from "../host/ring_node.ts";
-import { SessionCommands } from "../../cli/terminal/session_commands.ts";
 import type { TokenringOutput } from "./tokenring_output.ts";
 import {
   afterEvent,

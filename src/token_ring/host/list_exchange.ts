@@ -8,8 +8,6 @@
 
 import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
-import { readGroup, type RingDatagrams } from "../wire/ring_datagrams.ts";
-import { RingCodecs } from "../wire/ring_codecs.ts";
 import {
   decodeListPart,
   encodeListPart,
@@ -17,6 +15,8 @@ import {
   type RingMachine,
   splitList,
 } from "../wire/list_datagrams.ts";
+import { RingCodecs } from "../wire/ring_codecs.ts";
+import { readGroup, type RingDatagrams } from "../wire/ring_datagrams.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { describeDifferences } from "./ring_differences.ts";
 import { identifyRing, type RingDestinations } from "./ring_machines.ts";

@@ -1,7 +1,7 @@
 /** The lock requests at one node, and the notification of their listeners. */
 
-import type { CallbackQueue } from "../../os/callback_queue.ts";
 import type { Millis } from "../../base/process.ts";
+import type { CallbackQueue } from "../../os/callback_queue.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
 import type { LockListener } from "./ring_lock.ts";
 

@@ -3,9 +3,9 @@
  * asked to hand it over, which it does once its command has exited.
  */
 
-import { pause } from "../../os/pause.ts";
-import { identifyServer } from "../../net/identify_server.ts";
 import type { Millis } from "../../base/process.ts";
+import { identifyServer } from "../../net/identify_server.ts";
+import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
 import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
 import { isAddressInUse, RingNode } from "./ring_node.ts";

@@ -1,7 +1,10 @@
 /** The client of a token ring node that runs in another process on this machine. */
 
-import type { Millis } from "../../base/process.ts";
 import { formatAddress } from "../../base/address.ts";
+import type { Millis } from "../../base/process.ts";
+import { explainWrongServer } from "../../net/identify_server.ts";
+import { connectTcp } from "../../net/tcp_client.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
 import {
   decodeRingReply,
   type RequestTarget,
@@ -12,11 +15,8 @@ import {
 } from "../wire/ring_control_messages.ts";
 import { AwakeTimer } from "./awake_timer.ts";
 import { MAX_CONTROL_FRAME_BYTES } from "./ring_control.ts";
-import type { RingNodeAddress } from "./ring_machines.ts";
 import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
-import { connectTcp } from "../../net/tcp_client.ts";
-import type { TcpConnection } from "../../net/tcp_connection.ts";
-import { explainWrongServer } from "../../net/identify_server.ts";
+import type { RingNodeAddress } from "./ring_machines.ts";
 
 /** The kind of server, for error messages. */
 const SERVER_KIND = "node of a token ring";

@@ -8,11 +8,11 @@
  * been killed, and its command may run until then.
  */
 
+import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { isIP } from "../../net/resolve.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
-import type { Millis } from "../../base/process.ts";
 import {
   decodeRingRequest,
   type RequestTarget,

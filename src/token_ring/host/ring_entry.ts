@@ -5,8 +5,8 @@
 
 import type { Millis } from "../../base/process.ts";
 import { RejectedError } from "../../net/authenticator.ts";
-import { pause } from "../../os/pause.ts";
 import { identifyServer } from "../../net/identify_server.ts";
+import { pause } from "../../os/pause.ts";
 import { RingClient } from "./ring_client.ts";
 import type { Lockable, LockHandle } from "./ring_lock.ts";
 import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";

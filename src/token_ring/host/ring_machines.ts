@@ -3,14 +3,14 @@
  * addresses.
  */
 
+import { type Address, formatAddress, isUnspecified, unmapHost } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
-import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
-import { type Address, formatAddress, isUnspecified, unmapHost } from "../../base/address.ts";
-import type { DatagramSocket } from "../../net/datagram_socket.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
 import { AddressBook } from "../../net/address_book.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import type { DatagramSocket } from "../../net/datagram_socket.ts";
 import { isIP } from "../../net/resolve.ts";
+import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/list_datagrams.ts";
 
 export type { RingMachine };

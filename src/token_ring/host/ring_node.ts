@@ -1,8 +1,8 @@
 /** A complete token ring node: the host, plus the TCP port for local clients. */
 
 import type { Millis } from "../../base/process.ts";
-import { pause } from "../../os/pause.ts";
 import { identifyServer } from "../../net/identify_server.ts";
+import { pause } from "../../os/pause.ts";
 import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import { RingControl } from "./ring_control.ts";
 import type { CommandHandler } from "./ring_lock.ts";

@@ -8,17 +8,17 @@
  * is blocked.
  */
 
-import type { Millis, ProcessId } from "../../base/process.ts";
-import type { TokenMessage } from "../protocol/messages.ts";
 import type { Address } from "../../base/address.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { HEADER_BYTES, writeFrameLength } from "../../codec/framing.ts";
 import { encodeValue } from "../../codec/msgpack.ts";
-import type { RingTokensRequest } from "../wire/ring_control_messages.ts";
-import { MAX_TOKEN_BYTES, type RingDatagrams } from "../wire/ring_datagrams.ts";
-import type { RingCodecs } from "../wire/ring_codecs.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { openTcp } from "../../net/tcp_client.ts";
 import type { ByteStream } from "../../net/tcp_connection.ts";
+import type { TokenMessage } from "../protocol/messages.ts";
+import type { RingCodecs } from "../wire/ring_codecs.ts";
+import type { RingTokensRequest } from "../wire/ring_control_messages.ts";
+import { MAX_TOKEN_BYTES, type RingDatagrams } from "../wire/ring_datagrams.ts";
 import type { RingMachine } from "./ring_machines.ts";
 
 /** The delay before reconnecting after a failure. */

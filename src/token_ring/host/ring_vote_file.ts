@@ -8,16 +8,13 @@
 
 import { basename, dirname, join } from "node:path";
 import type { Millis } from "../../base/process.ts";
+import { replaceDurably } from "../../os/durable_file.ts";
+import { fileReason, readBoundedFile } from "../../os/files.ts";
+import { inFolder } from "../../os/new_paths.ts";
+import { pause } from "../../os/pause.ts";
+import { unlessTransient } from "../../os/transient_error.ts";
 import { MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import { lineName } from "./ring_machines.ts";
-import {
-  CONTENTS,
-  FORMAT,
-  type StoredLists,
-  type VoteFileContents,
-  type VoteFileOwner,
-} from "./vote_file_format.ts";
-import { VoteFileLock } from "./vote_file_lock.ts";
 import {
   inherit,
   type Inheritance,
@@ -26,11 +23,14 @@ import {
   listsAfterSwitch,
   recoverList,
 } from "./state_inheritance.ts";
-import { replaceDurably } from "../../os/durable_file.ts";
-import { fileReason, readBoundedFile } from "../../os/files.ts";
-import { inFolder } from "../../os/new_paths.ts";
-import { pause } from "../../os/pause.ts";
-import { unlessTransient } from "../../os/transient_error.ts";
+import {
+  CONTENTS,
+  FORMAT,
+  type StoredLists,
+  type VoteFileContents,
+  type VoteFileOwner,
+} from "./vote_file_format.ts";
+import { VoteFileLock } from "./vote_file_lock.ts";
 
 const MAX_FILE_BYTES = 1024 * 1024;
 

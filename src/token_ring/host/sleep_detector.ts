@@ -10,8 +10,8 @@
  * ```
  */
 
-import { WallClock } from "../../os/wall_clock.ts";
 import type { Millis } from "../../base/process.ts";
+import { WallClock } from "../../os/wall_clock.ts";
 
 /**
  * The uptime has whole seconds, so only a jump of at least this length can be attributed to a

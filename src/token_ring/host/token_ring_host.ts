@@ -1,28 +1,24 @@
 /** Runs the token ring protocol on a real socket, clock and disk. */
 
+import { type Address, formatAddress } from "../../base/address.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
+import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
+import { CallbackQueue } from "../../os/callback_queue.ts";
+import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
-import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
+import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
-import { type Address, formatAddress } from "../../base/address.ts";
-import { type DatagramCounts, DatagramSocket } from "../../net/datagram_socket.ts";
-import { CallbackQueue } from "../../os/callback_queue.ts";
-import { LockRequests } from "./lock_requests.ts";
 import { DelayedAcks } from "./delayed_acks.ts";
-import type { Authenticator } from "../../net/authenticator.ts";
-import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
-import { describeDifferences } from "./ring_differences.ts";
-import { ListNames } from "./list_names.ts";
 import { ListExchange } from "./list_exchange.ts";
-import { RingTokenLink } from "./ring_token_link.ts";
-import { SleepDetector } from "./sleep_detector.ts";
-import { requireDefaultVotePath, RingVoteFile } from "./ring_vote_file.ts";
-import { VoteFileLock } from "./vote_file_lock.ts";
-import { WakeUpTimer } from "../../os/wake_up_timer.ts";
+import { ListNames } from "./list_names.ts";
+import { LockRequests } from "./lock_requests.ts";
+import { describeDifferences } from "./ring_differences.ts";
+import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
 import {
   identifyRing,
   newIncarnation,
@@ -30,6 +26,10 @@ import {
   RingDestinations,
   type RingMachine,
 } from "./ring_machines.ts";
+import { RingTokenLink } from "./ring_token_link.ts";
+import { requireDefaultVotePath, RingVoteFile } from "./ring_vote_file.ts";
+import { SleepDetector } from "./sleep_detector.ts";
+import { VoteFileLock } from "./vote_file_lock.ts";
 
 export interface TokenRingHostOptions {
   /** The entries of the machines file, which lists the same machines on all nodes. */

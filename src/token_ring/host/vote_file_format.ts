@@ -1,13 +1,6 @@
-/**
- * The stored format of a node's state file.
- *
- * @module
- */
+/** The stored format of a node's state file. */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS } from "../protocol/messages.ts";
-import type { RingMachine } from "../wire/list_datagrams.ts";
-import type { VoteFileLock } from "./vote_file_lock.ts";
 import {
   array,
   boolean,
@@ -20,6 +13,9 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
+import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/list_datagrams.ts";
+import type { VoteFileLock } from "./vote_file_lock.ts";
 
 /** The file's first field. */
 export const FORMAT = "mpcomm token ring 1";

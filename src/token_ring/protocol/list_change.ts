@@ -104,8 +104,10 @@ export class ListChange {
    * nothing.
    */
   #isYielding = false;
-  /** Whether the list is known to be the ring's: this node has seen a token or completed a
-   * change, or an earlier process has voted. */
+  /**
+   * Whether the list is known to be the ring's: this node has seen a token or completed a
+   * change, or an earlier process has voted.
+   */
   #isEstablished: boolean;
   /**
    * Until the list is established: the nodes that are changing lists, and the other lists in use,

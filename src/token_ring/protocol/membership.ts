@@ -154,8 +154,10 @@ export class Membership {
     return includes(this.#view, node, incarnation);
   }
 
-  /** Adopts a view that came with a token of this epoch, unless a later one is known. Returns
-   * whether it is new. */
+  /**
+   * Adopts a view that came with a token of this epoch, unless a later one is known. Returns
+   * whether it is new.
+   */
   adopt(view: RingView, epoch: number): boolean {
     if (epoch < this.#epoch) return false;
     if (epoch === this.#epoch && view.number <= this.#view.number) return false;

@@ -14,8 +14,10 @@ import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
 import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_options.ts";
 
-/** A check fails after this many retries. The first check has more, because the other nodes may be
- * starting as well. */
+/**
+ * A check fails after this many retries. The first check has more, because the other nodes may be
+ * starting as well.
+ */
 const RETRIES = 6;
 const FIRST_RETRIES = 10;
 

@@ -160,8 +160,10 @@ export interface RingRules {
    * token to the following member.
    */
   readonly afterSilence: "campaign" | "skip";
-  /** Whether a candidate needs a majority of pre-votes, and can delay a voter's own campaign only
-   * once in each epoch. */
+  /**
+   * Whether a candidate needs a majority of pre-votes, and can delay a voter's own campaign only
+   * once in each epoch.
+   */
   readonly hasPreVote: boolean;
   /** Whether a node without a quorum hands the token over. */
   readonly hasCheckQuorum: boolean;

@@ -1,10 +1,5 @@
 /** Builds the report data for a token ring run from its history. */
 
-import {
-  RING_PROPERTY_DESCRIPTIONS,
-  type RingHistory,
-  type TokenArrived,
-} from "../history/ring_history.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
 import {
   type Excerpt,
@@ -15,6 +10,11 @@ import {
   simulatedRunReport,
   timeOrNull,
 } from "../../report/simulated_run.ts";
+import {
+  RING_PROPERTY_DESCRIPTIONS,
+  type RingHistory,
+  type TokenArrived,
+} from "../history/ring_history.ts";
 
 /** A run of a token ring. Times are in milliseconds since its start. */
 export interface RingReport extends SimulatedRunReport {

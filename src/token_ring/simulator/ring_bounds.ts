@@ -3,8 +3,8 @@
  * faults.
  */
 
-import type { FaultSpan } from "../../history/network_trace.ts";
 import type { Millis, ProcessId } from "../../base/process.ts";
+import type { FaultSpan } from "../../history/network_trace.ts";
 import type { HolderCrash, Period, RingBounds } from "../history/ring_history.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { ringTimes } from "../protocol/ring_options.ts";

@@ -4,8 +4,6 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
-import { TokenRing } from "../protocol/token_ring.ts";
-import type { RingFactory } from "./ring_simulation_options.ts";
 import {
   MAX_DRIFT,
   RING_RULES,
@@ -13,6 +11,8 @@ import {
   type TokenRingOptions,
   type TokenRingStatus,
 } from "../protocol/ring_options.ts";
+import { TokenRing } from "../protocol/token_ring.ts";
+import type { RingFactory } from "./ring_simulation_options.ts";
 
 export interface RingBug {
   /** The value of `--bug`. */

@@ -1,8 +1,4 @@
-/**
- * The faults of a simulated token ring, all off by default, and their counts.
- *
- * @module
- */
+/** The faults of a simulated token ring, all off by default, and their counts. */
 
 import {
   DELIVERY_KNOBS,

@@ -10,8 +10,8 @@ import type { ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
-import type { RingWorld } from "./ring_world.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
+import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */

@@ -9,8 +9,8 @@ import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule
 import type { PersistentFault } from "../history/ring_history.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
 import { isBenignNetwork } from "./ring_bounds.ts";
-import type { RingWorld } from "./ring_world.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
+import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**

@@ -7,35 +7,35 @@
  * (liveness).
  */
 
+import type { Millis, ProcessId } from "../../base/process.ts";
+import type { Random } from "../../base/random.ts";
+import type { Costs } from "../../simulation/simulator/costs.ts";
+import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
+import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
+import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
+import {
+  type Untimed,
+  type WorldResult,
+  WorldSimulation,
+} from "../../simulation/simulator/world_simulation.ts";
 import type {
   PersistentFault,
   RingEvent,
   RingHistory,
   TokenArrived,
 } from "../history/ring_history.ts";
-import type { Millis, ProcessId } from "../../base/process.ts";
-import type { Random } from "../../base/random.ts";
-import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
-import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
-import { RingTargetedFaults } from "./ring_targeted_faults.ts";
-import { RingMinorityFault } from "./ring_minority_fault.ts";
-import { RingListChanges } from "./ring_list_changes.ts";
-import { RingFaultInjector } from "./ring_fault_injector.ts";
 import { calmPeriods, checkableCrashes, ringBounds, type TokenCrash } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
-import type { Costs } from "../../simulation/simulator/costs.ts";
+import { RingFaultInjector } from "./ring_fault_injector.ts";
 import { noRingFaultCounts, type RingFaultCounts } from "./ring_faults.ts";
+import { RingListChanges } from "./ring_list_changes.ts";
+import { RingMinorityFault } from "./ring_minority_fault.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
+import { RingTargetedFaults } from "./ring_targeted_faults.ts";
+import type { RingPacket, RingWorld, Trigger } from "./ring_world.ts";
 import { SimulatedLockUser } from "./simulated_lock_user.ts";
 import { FULL_FILE_COUNT, SimulatedRingNode } from "./simulated_ring_node.ts";
-import {
-  type Untimed,
-  type WorldResult,
-  WorldSimulation,
-} from "../../simulation/simulator/world_simulation.ts";
-import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
-import { randomStream } from "../../simulation/simulator/streams.ts";
-import type { RingPacket, RingWorld, Trigger } from "./ring_world.ts";
 
 /** Separate streams of random numbers, so that draws stay independent. */
 const STREAM = {

@@ -16,9 +16,9 @@ import {
 } from "../../simulation/simulator/knob.ts";
 import { GRANTS_PER_EPOCH, type RingMessage } from "../protocol/messages.ts";
 import type { TokenRingOutbox } from "../protocol/outbox.ts";
+import type { TokenRingOptions } from "../protocol/ring_options.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFaults } from "./ring_faults.ts";
-import type { TokenRingOptions } from "../protocol/ring_options.ts";
 
 /** Creates a node, or a variant of it. */
 export type RingFactory = (

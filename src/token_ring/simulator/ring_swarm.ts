@@ -1,17 +1,17 @@
 /** Swarm testing for token rings: each seed draws its own ring, load and faults. */
 
 import { Random } from "../../base/random.ts";
+import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
+import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
-import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { drawAttackerRate } from "../../simulation/simulator/attacker.ts";
-import { POST_OUTAGE_CRASH_LEASES } from "./ring_targeted_faults.ts";
 import { NO_RING_FAULTS, type RingFaults } from "./ring_faults.ts";
 import {
   RECOVERY_LEASES,
   RING_LIVENESS_MS,
   type RingSimulationOptions,
 } from "./ring_simulation_options.ts";
+import { POST_OUTAGE_CRASH_LEASES } from "./ring_targeted_faults.ts";
 
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
@@ -51,8 +51,10 @@ function drawProfile(random: Random): Profile {
   return "anything";
 }
 
-/** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
- * command line can express them exactly. */
+/**
+ * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
+ * command line can express them exactly.
+ */
 export function drawRingRun(seed: number): RingSimulationOptions {
   const random = new Random([seed, STREAM]);
   const isOn = (probability = 0.6) => random.chance(probability);

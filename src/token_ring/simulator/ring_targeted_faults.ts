@@ -7,8 +7,8 @@ import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
-import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
 import type { RingFaultInjector } from "./ring_fault_injector.ts";
+import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**

@@ -7,8 +7,8 @@
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
-import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
 import type { Random } from "../../base/random.ts";
+import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
 import type { RingWorld } from "./ring_world.ts";
 

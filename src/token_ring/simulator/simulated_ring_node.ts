@@ -9,6 +9,8 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
+import type { RingNodeState } from "../history/ring_history.ts";
+import { renumberedVote } from "../protocol/acceptor.ts";
 import { afterListChange } from "../protocol/list_change.ts";
 import {
   GRANTS_PER_EPOCH,
@@ -18,10 +20,8 @@ import {
 } from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
-import type { RingNodeState } from "../history/ring_history.ts";
-import { renumberedVote } from "../protocol/acceptor.ts";
-import { readGroup } from "../wire/ring_datagrams.ts";
 import { RingCodecs } from "../wire/ring_codecs.ts";
+import { readGroup } from "../wire/ring_datagrams.ts";
 import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingPacket, RingWorld } from "./ring_world.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";

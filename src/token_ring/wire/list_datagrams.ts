@@ -3,8 +3,8 @@
  * docs/PROTOCOL.md. A long list is split over several datagrams.
  */
 
-import type { Millis, ProcessId } from "../../base/process.ts";
 import { type Address, formatAddress, readAddress } from "../../base/address.ts";
+import type { Millis, ProcessId } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, table, Tuple } from "../../codec/tuples.ts";
 import { boolean, integer, invalidField, number, text } from "../../codec/validation.ts";

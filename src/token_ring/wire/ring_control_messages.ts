@@ -14,10 +14,8 @@
  * ```
  */
 
-import { type Refusals, refusals } from "../../codec/refusals.ts";
 import type { Millis } from "../../base/process.ts";
-import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
-import type { RingConfig, RingMachine } from "./list_datagrams.ts";
+import { type Refusals, refusals } from "../../codec/refusals.ts";
 import {
   address,
   array,
@@ -33,6 +31,8 @@ import {
   type Shape,
   text,
 } from "../../codec/validation.ts";
+import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
+import type { RingConfig, RingMachine } from "./list_datagrams.ts";
 
 /** The node that the client expects. Any other node refuses the request. */
 export interface RequestTarget {

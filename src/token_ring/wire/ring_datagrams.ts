@@ -17,6 +17,24 @@
  */
 
 import type { ProcessId } from "../../base/process.ts";
+import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
+import {
+  type Codec,
+  DATAGRAM_VERSION,
+  type MessageFields,
+  MessageTuples,
+  table,
+  Tuple,
+} from "../../codec/tuples.ts";
+import {
+  array,
+  boolean,
+  type Check,
+  integer,
+  invalidField,
+  nullable,
+  number,
+} from "../../codec/validation.ts";
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
@@ -29,26 +47,8 @@ import {
   type TokenMessage,
   type TokenVersion,
 } from "../protocol/messages.ts";
-import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
-import {
-  type Codec,
-  DATAGRAM_VERSION,
-  type MessageFields,
-  MessageTuples,
-  table,
-  Tuple,
-} from "../../codec/tuples.ts";
 import { Renumbering } from "./renumbering.ts";
 import { type RingDatagram, RingTemplates } from "./ring_templates.ts";
-import {
-  array,
-  boolean,
-  type Check,
-  integer,
-  invalidField,
-  nullable,
-  number,
-} from "../../codec/validation.ts";
 
 /** The kinds of ring datagrams. They don't overlap with those of frames and chats. */
 export const RingDatagramKind = {
@@ -129,8 +129,10 @@ export class RingDatagrams {
     return this.#write(this.#outward?.message(message) ?? message);
   }
 
-  /** Writes a token to `target` at `at`, and returns the offset after it. There must be room for
-   * {@linkcode MAX_TOKEN_BYTES}. */
+  /**
+   * Writes a token to `target` at `at`, and returns the offset after it. There must be room for
+   * {@linkcode MAX_TOKEN_BYTES}.
+   */
   writeToken(message: TokenMessage, target: Uint8Array, at: number): number {
     const renumbered = this.#outward?.message(message) as TokenMessage | undefined;
     return this.#templates.writeToken(renumbered ?? message, this.#self, target, at);

@@ -1,8 +1,6 @@
 /**
  * A small campaign of each simulator: what used to happen in it still does, and costs what it usually
  * costs. Whatever stops happening is no longer tested, which nobody would notice otherwise.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -17,22 +15,24 @@ import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_c
 import { command as persistent } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
-import { baselineCosts } from "../../../src/simulation/cli/reference_costs.ts";
-import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
+import { baselineCosts } from "../../../src/simulation/cli/reference_costs.ts";
+import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
 import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
 import { neverHappened } from "../../../src/simulation/cli/simulation_tally.ts";
-import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
+import { Yielder } from "../../../src/simulation/cli/yielder.ts";
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as tokenring } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { ioTest } from "../../permissions.ts";
 
 const SWARM = ["--swarm"];
 
-/** Runs a campaign from seed 1.
+/**
+ * Runs a campaign from seed 1.
  *
- * @param rare What need not happen in so few runs. */
+ * @param rare What need not happen in so few runs.
+ */
 async function check<Run extends FinishedRun>(
   plan: CampaignPlan<Run>,
   runs: number,

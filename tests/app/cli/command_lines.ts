@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../../main.ts";
-import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { findTopic } from "../../../src/app/cli/topics.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 
 /**
  * Checks that the program accepts `line`: `mpcomm`, a command of one or two words, and compatible

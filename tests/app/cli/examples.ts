@@ -1,8 +1,6 @@
 /**
  * Runs the examples and compares what they print with their `output.txt`. Where that should change, in
  * the example's folder: `sh run.sh >output.txt`.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -11,9 +9,9 @@ import { SECRET_VARIABLE } from "../../../src/cli/secret_option.ts";
 import { newSecret } from "../../../src/net/secret_file.ts";
 import { masked, MEASURED, type Varying } from "../../cli/masked_output.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
-import { quoteForShell } from "./program_folder.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";
+import { quoteForShell } from "./program_folder.ts";
 
 export const EXAMPLES = new URL("../../../examples/", import.meta.url);
 
@@ -115,8 +113,10 @@ function wordsFor(name: string): readonly string[] {
   return isLab ? [Deno.execPath(), "run", "--quiet", "--allow-all", LAB_HERE] : mpcommWords();
 }
 
-/** Runs an example as its reader does: on the PATH is an `mpcomm`, and otherwise the system's tools. In a
- * closed group, all commands know the secret from a variable. */
+/**
+ * Runs an example as its reader does: on the PATH is an `mpcomm`, and otherwise the system's tools. In a
+ * closed group, all commands know the secret from a variable.
+ */
 async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-examples-" });
   try {

@@ -4,9 +4,9 @@
  */
 
 import assert from "node:assert/strict";
-import { EXAMPLES, NAMES, outputOf, SHARES, VARIES } from "./examples.ts";
 import { masked } from "../../cli/masked_output.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { EXAMPLES, NAMES, outputOf, SHARES, VARIES } from "./examples.ts";
 
 ioTest("the examples are numbered from 01 on, each with a script and what it prints", async () => {
   assert.ok(NAMES.length >= 8);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { VERSION } from "../../../src/cli/version.ts";
-import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { buildIfStale, IS_FROM_SOURCE } from "../../cli/mpcomm.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
+import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 ioTest("the executable prints its version, its commit and its Deno version", async () => {
   const { code, stdout, stderr } = await runToEnd(["--version"]);

@@ -1,8 +1,6 @@
 /**
  * A start that fails changes nothing: each row is a command line that fails, in a folder that must be
  * the same afterwards.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
+import config from "../../../deno.json" with { type: "json" };
 import { COMMANDS } from "../../../main.ts";
 import { commandHelp } from "../../../src/app/cli/command_help.ts";
-import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { programHelp } from "../../../src/app/cli/program_help.ts";
 import { relatedTopics } from "../../../src/app/cli/topics.ts";
-import config from "../../../deno.json" with { type: "json" };
-import released from "../../released/commands.json" with { type: "json" };
+import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import released from "../../released/commands.json" with { type: "json" };
 
 const PLAIN = { width: 80, colors: false };
 const COMMON = ["--json", "--quiet", "--no-color", "-h, --help"];

@@ -1,6 +1,4 @@
-/**
- * Members and peers whose host names get new addresses, or have several.
- */
+/** Members and peers whose host names get new addresses, or have several. */
 
 import assert from "node:assert/strict";
 import { DEAD_ADDRESS, NamedMachines } from "../../cli/named_machines.ts";

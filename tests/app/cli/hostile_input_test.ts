@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
+import { assertClean, runsOf } from "../../cli/processes.ts";
 import { DatagramTap, udpAddress } from "../../compare/cli/datagram_tap.ts";
 import { addressOf, Group } from "../../compare/cli/group.ts";
-import { assertClean, runsOf } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
 const LAN = ["--topology", "lan"];

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { describeAnswer } from "../../../src/net/identify_server.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
+import { decodeManagerRequest } from "../../../src/manager/wire/manager_messages.ts";
 import { decodeControlRequest } from "../../../src/multicast/wire/control_messages.ts";
 import { decodeWatch } from "../../../src/multicast/wire/liveness_messages.ts";
-import { decodeManagerRequest } from "../../../src/manager/wire/manager_messages.ts";
+import { describeAnswer } from "../../../src/net/identify_server.ts";
 import {
   decodeCoordinatorRequest,
   decodeDeliveryMessage,
 } from "../../../src/persistent/wire/persistent_messages.ts";
 import { decodeRingRequest } from "../../../src/token_ring/wire/ring_control_messages.ts";
-import { freePort } from "../../free_ports.ts";
 import { Programs } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** Answers each connection with this text. */

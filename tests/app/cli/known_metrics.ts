@@ -1,8 +1,4 @@
-/**
- * All metrics that the program can have, as its modules named `*_metrics.ts` define them.
- *
- * @module
- */
+/** All metrics that the program can have, as its modules named `*_metrics.ts` define them. */
 
 import type { Metrics } from "../../../src/os/metrics.ts";
 import { filesBelow } from "../../scripts/files_below.ts";

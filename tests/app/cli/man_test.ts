@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { extractOptionNames } from "@optique/core/usage";
 import { COMMANDS } from "../../../main.ts";
+import { manPage, VARIABLES } from "../../../src/app/cli/man_page.ts";
 import {
   escapeRoff,
   joinParts,
@@ -11,12 +12,11 @@ import {
   verbatim,
 } from "../../../src/app/cli/roff.ts";
 import { TOPICS } from "../../../src/app/cli/topics.ts";
-import { filesBelow } from "../../scripts/files_below.ts";
-import { assertCommandLine } from "./command_lines.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { manPage, VARIABLES } from "../../../src/app/cli/man_page.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { filesBelow } from "../../scripts/files_below.ts";
+import { assertCommandLine } from "./command_lines.ts";
 
 const page = HAS_PERMISSIONS
   ? await manPage(COMMANDS, { version: "1.2.3", day: "2026-01-31" })

@@ -1,18 +1,16 @@
 /**
  * The metrics of all commands: their names, their table in the documentation, and what each command
  * serves.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
-import { refuses, startHere } from "../../cli/run_here.ts";
 import type { Program } from "../../cli/processes.ts";
+import { refuses, startHere } from "../../cli/run_here.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
 import { knownMetrics, metricsIn } from "./known_metrics.ts";
-import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
 const METRICS = HAS_PERMISSIONS ? await knownMetrics() : {};
 

@@ -5,17 +5,17 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import dashboard from "../../../examples/monitoring/dashboard.json" with { type: "json" };
+import ruleFile from "../../../examples/monitoring/mpcomm.rules.yml" with { type: "text" };
 import type { Program } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
 import { BOUND_MS } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
 import { knownMetrics, metricsIn } from "./known_metrics.ts";
-import dashboard from "../../../examples/monitoring/dashboard.json" with { type: "json" };
-import ruleFile from "../../../examples/monitoring/mpcomm.rules.yml" with { type: "text" };
-import { ioTest } from "../../permissions.ts";
 
 const FOLDER = fileURLToPath(new URL("../../../examples/monitoring/", import.meta.url));
 

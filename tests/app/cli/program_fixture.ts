@@ -1,10 +1,10 @@
 /** A program with one command for each way of exiting. */
 
 import { setImmediate } from "node:timers";
-import type { Command, CommandTable } from "../../../src/cli/command.ts";
-import { command } from "../../../src/manager/cli/manager_command.ts";
 import { runToExit } from "../../../src/app/cli/program.ts";
+import type { Command, CommandTable } from "../../../src/cli/command.ts";
 import { UsageError } from "../../../src/cli/exit_codes.ts";
+import { command } from "../../../src/manager/cli/manager_command.ts";
 
 const ENDS: Readonly<Record<string, Command["run"]>> = {
   violated: (_options, terminal) => {

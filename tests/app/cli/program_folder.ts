@@ -1,8 +1,4 @@
-/**
- * A folder for the PATH, with an `mpcomm` in it that starts the program under test.
- *
- * @module
- */
+/** A folder for the PATH, with an `mpcomm` in it that starts the program under test. */
 
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { writeExecutable } from "../../executable_file.ts";

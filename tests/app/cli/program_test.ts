@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { runProgram } from "../../../src/app/cli/program.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
-import { TABLE } from "./program_fixture.ts";
 import { ioTest } from "../../permissions.ts";
+import { TABLE } from "./program_fixture.ts";
 
 const FIXTURE = fileURLToPath(new URL("./program_fixture.ts", import.meta.url));
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { ReportOptions } from "../../../src/app/cli/run_report.ts";
 import { runReport } from "../../../src/app/cli/run_report.ts";
-import { Terminal } from "../../../src/cli/terminal/terminal.ts";
-import { checkOutputFile } from "../../../src/report/cli/write_report.ts";
-import { Journal } from "../../../src/history/journal.ts";
 import { type Order, ORDERS } from "../../../src/base/process.ts";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
+import { Journal } from "../../../src/history/journal.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
+import { checkOutputFile } from "../../../src/report/cli/write_report.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { PAPER_TABLES } from "../../../src/gossip/simulator/demers_1987.ts";
 import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
+import { PAPER_TABLES } from "../../../src/gossip/simulator/demers_1987.ts";
 import type { PersistentReport } from "../../../src/persistent/report/persistent_report.ts";
 import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import { assertRefused } from "../../cli/processes.ts";

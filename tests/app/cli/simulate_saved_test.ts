@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
+import type { GossipSwarmOptions } from "../../../src/gossip/cli/gossip_knobs.ts";
 import { command as gossipCommand } from "../../../src/gossip/cli/simulate_gossip_command.ts";
 import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
 import { command as memberCommand } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
-import { command as orderCommand } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { planPathCampaign } from "../../../src/multicast/cli/path_campaign.ts";
+import { command as orderCommand } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { command as pathCommand } from "../../../src/multicast/cli/simulate_path_command.ts";
 import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_campaign.ts";
 import { command as persistentCommand } from "../../../src/persistent/cli/simulate_persistent_command.ts";
@@ -16,9 +17,8 @@ import { allOptions, minimalOptions } from "../../../src/simulation/cli/run_comm
 import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
-import { only, SimulateCommand } from "./simulations.ts";
 import { ioTest } from "../../permissions.ts";
-import type { GossipSwarmOptions } from "../../../src/gossip/cli/gossip_knobs.ts";
+import { only, SimulateCommand } from "./simulations.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 const MEMBER = new SimulateCommand("simulate", "member");

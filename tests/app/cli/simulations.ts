@@ -1,13 +1,9 @@
-/**
- * `mpcomm simulate ...` in tests, and what all its campaigns have to do alike.
- *
- * @module
- */
+/** `mpcomm simulate ...` in tests, and what all its campaigns have to do alike. */
 
 import assert from "node:assert/strict";
-import { assertRefused, type Ending, type PrintedEvent, runToEnd } from "../../cli/processes.ts";
 import { SEED_VERSION } from "../../../src/cli/version.ts";
 import type { BugDescription } from "../../../src/simulation/cli/campaign_plan.ts";
+import { assertRefused, type Ending, type PrintedEvent, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -32,8 +28,10 @@ export function only({ events }: Pick<Ending, "events">, kind: string): PrintedE
   return found[0]!;
 }
 
-/** One of the commands. Lines are given without its words. One of two campaigns that have to be alike is
- * the executable's. */
+/**
+ * One of the commands. Lines are given without its words. One of two campaigns that have to be alike is
+ * the executable's.
+ */
 export class SimulateCommand {
   /** What it is called by, without `mpcomm`. */
   readonly words: readonly string[];
@@ -59,9 +57,11 @@ export class SimulateCommand {
     return await this.run(String(command).slice(start.length));
   }
 
-  /** Runs a campaign in which nothing is violated, and again: it has the same hash, each seed alone has
+  /**
+   * Runs a campaign in which nothing is violated, and again: it has the same hash, each seed alone has
    * its hash within, and its counts are those of all runs together. Returns the one object that it
-   * printed. */
+   * printed.
+   */
   async repeats(line: string, seeds: readonly number[]): Promise<PrintedEvent> {
     const all = `${line} --seed ${seeds[0]} --runs ${seeds.length}`;
     const [first, second] = await Promise.all([

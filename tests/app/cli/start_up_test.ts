@@ -1,7 +1,5 @@
 /**
  * Deno's defaults don't leak into mpcomm, and mpcomm's don't leak into the programs that it runs.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

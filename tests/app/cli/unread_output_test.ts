@@ -9,8 +9,8 @@ import { ask, Programs } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips, hears } from "../../gossip/cli/gossips.ts";
-import { Ring } from "../../token_ring/cli/rings.ts";
 import { ioTest } from "../../permissions.ts";
+import { Ring } from "../../token_ring/cli/rings.ts";
 
 const TEXTS = Array.from({ length: 30 }, (_, i) => `line ${i}`);
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
-import { ChatOutput } from "../../../src/chat/cli/chat_output.ts";
 import { CHAT_COMMANDS } from "../../../src/chat/cli/chat_input.ts";
+import { ChatOutput } from "../../../src/chat/cli/chat_output.ts";
+import type { ChatEvent } from "../../../src/chat/host/chat_host.ts";
 import { NameColors } from "../../../src/cli/terminal/name_colors.ts";
 import { Terminal, type TerminalOptions } from "../../../src/cli/terminal/terminal.ts";
-import type { ChatEvent } from "../../../src/chat/host/chat_host.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { ioTest } from "../../permissions.ts";
 

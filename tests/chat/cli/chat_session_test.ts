@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { ChatGenerator } from "../../../src/cli/random_lines.ts";
+import { Random } from "../../../src/base/random.ts";
 import { ChatOutput } from "../../../src/chat/cli/chat_output.ts";
 import { ChatSession } from "../../../src/chat/cli/chat_session.ts";
+import { ChatGenerator } from "../../../src/cli/random_lines.ts";
 import { LINE_LENGTH_MAX } from "../../../src/cli/terminal/line_reader.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import type { Presence } from "../../../src/multicast/protocol/discovery/named_group_events.ts";
-import { Random } from "../../../src/base/random.ts";
-import { VirtualClock } from "../../os/virtual_clock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { News } from "../../news.ts";
+import { VirtualClock } from "../../os/virtual_clock.ts";
 
 const NEVER = new AbortController().signal;
 

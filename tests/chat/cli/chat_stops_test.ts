@@ -1,15 +1,13 @@
 /**
  * Members of a chat are stopped and go on while all of them talk, as laptops that are closed and opened.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
-import { pause } from "../../../src/os/pause.ts";
 import { Random } from "../../../src/base/random.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { effort } from "../../effort.ts";
-import { assertFifo, Chats, delivered, linesOf } from "./chats.ts";
 import { ioTest } from "../../permissions.ts";
+import { assertFifo, Chats, delivered, linesOf } from "./chats.ts";
 
 /** Few by default. */
 const ROUNDS = effort(1) > 1 ? 200 : 3;

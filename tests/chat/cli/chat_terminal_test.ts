@@ -1,13 +1,9 @@
-/**
- * A chat on a real terminal.
- *
- * @module
- */
+/** A chat on a real terminal. */
 
 import assert from "node:assert/strict";
-import { Chats, delivered, inViewOf } from "./chats.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, TIMES } from "../../cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
+import { Chats, delivered, inViewOf } from "./chats.ts";
 
 const person = new Onlooker(TIMES);
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
-import { assertFifo, begun, Chats, delivered, inViewOf, linesOf } from "./chats.ts";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
 import { assertRefused, type PrintedEvent, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { assertFifo, begun, Chats, delivered, inViewOf, linesOf } from "./chats.ts";
 
 ioTest("five members with loss, generated lines and a departure have one transcript", async () => {
   const names = ["alice", "bob", "carol", "dave", "erin"];

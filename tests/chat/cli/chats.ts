@@ -1,8 +1,4 @@
-/**
- * Chats beside a test.
- *
- * @module
- */
+/** Chats beside a test. */
 
 import assert from "node:assert/strict";
 import { Nodes } from "../../cli/nodes.ts";

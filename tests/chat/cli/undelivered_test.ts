@@ -1,13 +1,9 @@
-/**
- * What a chat says of lines that nobody else has seen.
- *
- * @module
- */
+/** What a chat says of lines that nobody else has seen. */
 
 import assert from "node:assert/strict";
-import { begun, Chats, delivered } from "./chats.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { begun, Chats, delivered } from "./chats.ts";
 
 ioTest("quitting while cut off reports the lost lines, to a user and to a script", async () => {
   await using chats = Chats.of("alice", "bob");

@@ -4,16 +4,16 @@ import {
   ChatHost,
   type ChatHostOptions,
 } from "../../../src/chat/host/chat_host.ts";
-import { listMembers, Registration } from "../../../src/manager/host/manager_client.ts";
-import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
 import {
   decodeOldGreeting,
   encodeOldGreeting,
   isOldGreeting,
 } from "../../../src/chat/wire/old_greeting.ts";
+import { listMembers, Registration } from "../../../src/manager/host/manager_client.ts";
+import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import type { GroupSource, ListedMember } from "../../../src/multicast/host/named_group_host.ts";
 import { encodeViewMessage, isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = "127.0.0.1";

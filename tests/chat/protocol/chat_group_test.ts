@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { type Chatter, gather, isView, LIST, startAll, VirtualChat } from "./virtual_chat.ts";
 import { effort } from "../../effort.ts";
 import type { Fate } from "../../multicast/protocol/discovery/virtual_named_group.ts";
+import { type Chatter, gather, isView, LIST, startAll, VirtualChat } from "./virtual_chat.ts";
 
 /** A network with the same faults everywhere. */
 function faulty(

@@ -1,8 +1,4 @@
-/**
- * Chats in virtual time.
- *
- * @module
- */
+/** Chats in virtual time. */
 
 import assert from "node:assert/strict";
 import { ChatGroup } from "../../../src/chat/protocol/chat_group.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type GroupMember, parseMembers } from "../../../src/cli/members_file.ts";
-import { parseRows, splitCells, unquote } from "../../../src/cli/config_files/rows.ts";
 import { formatAddress } from "../../../src/base/address.ts";
+import { parseRows, splitCells, unquote } from "../../../src/cli/config_files/rows.ts";
+import { type GroupMember, parseMembers } from "../../../src/cli/members_file.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The same two members, as users, editors and spreadsheets write them. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { NameColors } from "../../../src/cli/terminal/name_colors.ts";
 import { nameList } from "../../../src/cli/quote.ts";
+import { NameColors } from "../../../src/cli/terminal/name_colors.ts";
 import { displayWidth, layOutInput, wrapWords } from "../../../src/cli/terminal/text_layout.ts";
 
 Deno.test("columns are counted as terminals do", () => {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
 import { COMMANDS } from "../../../main.ts";
-import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { topicHelp } from "../../../src/app/cli/topic_help.ts";
 import { TOPICS } from "../../../src/app/cli/topics.ts";
 import { FILE } from "../../../src/app/cli/topics/topology.ts";
-import { parseTopology } from "../../../src/cli/topology_file.ts";
 import { ORDERS } from "../../../src/base/process.ts";
-import { allOptions, assertCommandLine } from "../../app/cli/command_lines.ts";
-import { refuses, runHere } from "../run_here.ts";
+import { parseOptions } from "../../../src/cli/parse_options.ts";
+import { parseTopology } from "../../../src/cli/topology_file.ts";
 import { command as coordinator } from "../../../src/coordinator/cli/coordinator_command.ts";
+import { allOptions, assertCommandLine } from "../../app/cli/command_lines.ts";
 import { ioTest } from "../../permissions.ts";
+import { refuses, runHere } from "../run_here.ts";
 
 const NAMES = Object.keys(TOPICS);
 const PLAIN = { width: 80, colors: false };

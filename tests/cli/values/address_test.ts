@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { formatAddress } from "../../../src/base/address.ts";
-import { refuses } from "./refuses.ts";
 import { parseAddress } from "../../../src/cli/values/address.ts";
+import { refuses } from "./refuses.ts";
 
 Deno.test("an address is a host and a port", () => {
   const cases: Readonly<Record<string, { host: string; port: number }>> = {

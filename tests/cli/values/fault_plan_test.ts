@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { NO_PLAN } from "../../../src/base/fault_plan.ts";
 import {
   checkPlan,
   parseCuts,
@@ -8,7 +9,6 @@ import {
   plannedIntervals,
   plannedMoments,
 } from "../../../src/cli/values/fault_plan.ts";
-import { NO_PLAN } from "../../../src/base/fault_plan.ts";
 import { refuses } from "./refuses.ts";
 
 Deno.test("a crash has a process and a time", () => {

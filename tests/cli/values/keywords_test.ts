@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { ORDERS } from "../../../src/base/process.ts";
-import { refuses } from "./refuses.ts";
 import { parseName } from "../../../src/cli/values/keywords.ts";
-import { parseRegion } from "../../../src/cli/values/topology.ts";
-import { parsePath } from "../../../src/cli/values/path.ts";
 import { formatOrderList, parseOrderList } from "../../../src/cli/values/order.ts";
+import { parsePath } from "../../../src/cli/values/path.ts";
+import { parseRegion } from "../../../src/cli/values/topology.ts";
+import { refuses } from "./refuses.ts";
 
 Deno.test("a list of orders keeps its order and round-trips", () => {
   assert.deepEqual(parseOrderList("lamport,none"), ["lamport", "none"]);

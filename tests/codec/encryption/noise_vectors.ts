@@ -1,8 +1,6 @@
 /**
  * The handshake `Noise_NNpsk0_25519_ChaChaPoly_SHA256` in the public test vectors of cacophony,
  * https://github.com/haskell-cryptography/cacophony (public domain).
- *
- * @module
  */
 
 const { fromHex } = Uint8Array;

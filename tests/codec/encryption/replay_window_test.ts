@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { ReplayWindow } from "../../../src/codec/encryption/replay_window.ts";
 import { Random } from "../../../src/base/random.ts";
+import { ReplayWindow } from "../../../src/codec/encryption/replay_window.ts";
 
 Deno.test("a number is accepted once, and only above the floor", () => {
   const window = new ReplayWindow(100);

@@ -7,10 +7,10 @@ import {
   runsOf,
 } from "../../cli/processes.ts";
 import { untilFile } from "../../file_text.ts";
+import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { DatagramTap } from "./datagram_tap.ts";
 import { addressOf, assertNothingViolated, Group, inMidRun, plain } from "./group.ts";
-import { ioTest } from "../../permissions.ts";
 
 const LAN = ["--topology", "lan"];
 /** A run that would go on for minutes. */

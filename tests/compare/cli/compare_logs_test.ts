@@ -1,10 +1,8 @@
-/**
- * `mpcomm compare --logs` on logs of other programs: what it prints, and how it ends.
- */
+/** `mpcomm compare --logs` on logs of other programs: what it prints, and how it ends. */
 
 import assert from "node:assert/strict";
-import { inFolder, readReport } from "../../cli/reports.ts";
 import { assertRefused, type Ending, runsOf } from "../../cli/processes.ts";
+import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
+import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import type { RunEvent } from "../../../src/report/run_event.ts";
-import { freePort } from "../../free_ports.ts";
-import { Group, plain } from "./group.ts";
 import {
   assertClean,
   assertRefused,
@@ -9,10 +8,11 @@ import {
   RunningProcess,
   runsOf,
 } from "../../cli/processes.ts";
-import { refuses, runHere, startHere } from "../../cli/run_here.ts";
-import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
+import { refuses, runHere, startHere } from "../../cli/run_here.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { Group, plain } from "./group.ts";
 
 const QUESTION = "Messages per peer (0 to quit):";
 /** Quick runs. */
@@ -370,8 +370,10 @@ function withoutTraffic(run: RunEvent): RunEvent {
   return { ...run, datagrams: null, bytes: null };
 }
 
-/** Swaps the last two deliveries that stand one behind the other and are of process 0's and process
- * 1's messages. */
+/**
+ * Swaps the last two deliveries that stand one behind the other and are of process 0's and process
+ * 1's messages.
+ */
 async function swapDeliveries(file: string): Promise<void> {
   const lines = (await Deno.readTextFile(file)).trimEnd().split("\n");
   const deliveries = lines.flatMap((line, i) => {

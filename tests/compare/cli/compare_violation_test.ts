@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
-import { ACCEPTED, END, FakePeer, handOver } from "../host/fake_peer.ts";
-import { Group } from "./group.ts";
 import { runsOf } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { ACCEPTED, END, FakePeer, handOver } from "../host/fake_peer.ts";
+import { Group } from "./group.ts";
 
 /** A group of two peers of which each delivers its own message first, whatever the order. */
 async function withForgedPeers(test: (group: Group) => Promise<void>): Promise<void> {

@@ -4,8 +4,6 @@
  * A peer that advertises the tap's address gets everything through it, as from a router that
  * translates addresses. So a test knows how far a run is without waiting for time to pass, and has
  * true datagrams at hand to play with.
- *
- * @module
  */
 
 import { News } from "../../news.ts";

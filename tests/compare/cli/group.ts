@@ -1,15 +1,11 @@
-/**
- * A group of processes that run beside a test, and what its runs must be like.
- *
- * @module
- */
+/** A group of processes that run beside a test, and what its runs must be like. */
 
 import assert from "node:assert/strict";
-import { type Order, ORDERS } from "../../../src/base/process.ts";
 import { formatAddress } from "../../../src/base/address.ts";
-import { promised } from "../../../src/multicast/checkers/check_run.ts";
+import { type Order, ORDERS } from "../../../src/base/process.ts";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import { promised } from "../../../src/multicast/checkers/check_run.ts";
 import type { RunEvent } from "../../../src/report/run_event.ts";
 import {
   assertClean,
@@ -22,15 +18,19 @@ import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import type { DatagramTap } from "./datagram_tap.ts";
 
-/** A manager and its peers, which are named p0, p1 and so on. They run in the test's own process, as
- * does what they are compared by: a test starts real processes only for whom it kills or stops. */
+/**
+ * A manager and its peers, which are named p0, p1 and so on. They run in the test's own process, as
+ * does what they are compared by: a test starts real processes only for whom it kills or stops.
+ */
 export class Group implements AsyncDisposable {
   readonly #running: AsyncDisposableStack;
   readonly manager: ManagerServer;
   readonly peers: readonly Program[];
 
-  /** Starts as many peers as there are lists of further arguments. Returns when all are
-   * registered. */
+  /**
+   * Starts as many peers as there are lists of further arguments. Returns when all are
+   * registered.
+   */
   static async start(...peerArgs: readonly (readonly string[])[]): Promise<Group> {
     await using running = new AsyncDisposableStack();
     const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });

@@ -1,16 +1,16 @@
-import { Authenticator } from "../../../src/net/authenticator.ts";
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
-import { LivePage } from "../../../src/compare/cli/live_page.ts";
-import { multicastReport } from "../../../src/multicast/cli/multicast_report.ts";
 import { Terminal, type TerminalOptions } from "../../../src/cli/terminal/terminal.ts";
+import { LivePage } from "../../../src/compare/cli/live_page.ts";
 import type { RunProgress } from "../../../src/compare/host/comparison.ts";
+import { multicastReport } from "../../../src/multicast/cli/multicast_report.ts";
+import { Authenticator } from "../../../src/net/authenticator.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
-import { finishedRun } from "../../report/page/live_feed.ts";
-import { News } from "../../news.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
-import { look, ofType } from "./live_viewer.ts";
+import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
+import { finishedRun } from "../../report/page/live_feed.ts";
+import { look, ofType } from "./live_viewer.ts";
 
 const NEVER = new AbortController().signal;
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Group, plain } from "./group.ts";
-import { look, ofType } from "./live_viewer.ts";
 import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
 import { assertClean, assertRefused, RunningProcess, runsOf } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { Group, plain } from "./group.ts";
+import { look, ofType } from "./live_viewer.ts";
 
 const RUNS = ["--live", "--messages", "10", "--order", "none,lamport"];
 

@@ -1,8 +1,4 @@
-/**
- * Who looks on while something goes on, without a browser.
- *
- * @module
- */
+/** Who looks on while something goes on, without a browser. */
 
 import assert from "node:assert/strict";
 import type { LiveMessage } from "../../../src/report/live_message.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { assertClean, runsOf } from "../../cli/processes.ts";
-import { runHere } from "../../cli/run_here.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { assertNothingViolated, Group, plain } from "./group.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { assertNothingViolated, Group, plain } from "./group.ts";
 
 const FAST = ["--interval", "1-3ms"];
 

@@ -1,15 +1,17 @@
 import assert from "node:assert/strict";
-import { loggedReport } from "../../../src/compare/cli/logged_report.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
+import { loggedReport } from "../../../src/compare/cli/logged_report.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Lines of a log: `m1` multicasts message 1, `d0:1` delivers message 1 of process 0; a number behind
- * `+` is the time in milliseconds. */
+/**
+ * Lines of a log: `m1` multicasts message 1, `d0:1` delivers message 1 of process 0; a number behind
+ * `+` is the time in milliseconds.
+ */
 function log(process: number, script: string): string {
   const lines = script.split(" ").map((word) => {
     const [action, at] = word.split("+");

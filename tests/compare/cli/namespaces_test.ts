@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { SECRET_VARIABLE } from "../../../src/cli/secret_option.ts";
 import { newSecret } from "../../../src/net/secret_file.ts";
 import { optionArgs } from "../../../src/os/shell_quote.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { addressOf } from "./group.ts";
 import { type Machine, Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
 import { assertClean, type Ending, RunningProcess, runsOf, runToEnd } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { addressOf } from "./group.ts";
 
 const reason = await whyNoNamespaces();
 /** Says in the list of tests why some are skipped. */

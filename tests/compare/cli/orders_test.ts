@@ -1,14 +1,12 @@
-/**
- * All orders side by side: each upholds exactly what it promises.
- */
+/** All orders side by side: each upholds exactly what it promises. */
 
 import assert from "node:assert/strict";
 import { type Order, ORDERS } from "../../../src/base/process.ts";
 import { runsOf } from "../../cli/processes.ts";
-import { runHere } from "../../cli/run_here.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { cleanRuns, Group, plain, RUN_KEYS, standardKeys } from "./group.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { cleanRuns, Group, plain, RUN_KEYS, standardKeys } from "./group.ts";
 
 const ALL = ORDERS.join(",");
 const PROPERTIES = ["integrity", "validity", "agreement", "fifo", "causal", "total"];

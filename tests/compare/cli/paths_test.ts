@@ -1,7 +1,5 @@
 /**
  * What a group makes of paths of all kinds. Those on which something was wrong once are among them.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

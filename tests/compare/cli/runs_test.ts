@@ -1,6 +1,4 @@
-/**
- * Runs of all sizes, and on bad networks: whatever is promised holds.
- */
+/** Runs of all sizes, and on bad networks: whatever is promised holds. */
 
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
@@ -8,8 +6,8 @@ import { promised } from "../../../src/multicast/checkers/check_run.ts";
 import type { RunEvent } from "../../../src/report/run_event.ts";
 import { assertClean, type Ending, runsOf } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { Group, RUN_KEYS, standardKeys } from "./group.ts";
 import { ioTest } from "../../permissions.ts";
+import { Group, RUN_KEYS, standardKeys } from "./group.ts";
 
 /** Lets so many processes run, on a local network with these faults. */
 async function run(peers: number, args: readonly string[], link?: string): Promise<Ending> {

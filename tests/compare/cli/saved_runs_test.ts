@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import type { Experiment } from "../../../src/compare/cli/format_experiment.ts";
 import { SavedRuns } from "../../../src/compare/cli/saved_runs.ts";
 import type { ComparedRun } from "../../../src/compare/host/comparison.ts";
-import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
-import { runOf } from "../../multicast/checkers/script.ts";
-import { inFolder } from "../../cli/reports.ts";
 import { checkLoggedRun } from "../../../src/multicast/cli/run_verdicts.ts";
+import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
+import { inFolder } from "../../cli/reports.ts";
+import { runOf } from "../../multicast/checkers/script.ts";
 import { ioTest } from "../../permissions.ts";
 
 const EXPERIMENT: Experiment = {

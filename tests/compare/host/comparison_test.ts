@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { NO_PLAN } from "../../../src/base/fault_plan.ts";
-import { Journal } from "../../../src/history/journal.ts";
 import {
   type ComparedRun,
   Comparison,
@@ -8,12 +7,13 @@ import {
   type RunSpec,
 } from "../../../src/compare/host/comparison.ts";
 import type { SeenEvents } from "../../../src/compare/host/peer_link.ts";
-import type { End, Start } from "../../../src/multicast/wire/control_messages.ts";
-import { PeerHost } from "../../../src/peer/host/peer_host.ts";
-import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { Journal } from "../../../src/history/journal.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
-import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
+import type { End, Start } from "../../../src/multicast/wire/control_messages.ts";
+import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ioTest } from "../../permissions.ts";
+import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
 
 const SPEC: RunSpec = {
   order: "lamport",

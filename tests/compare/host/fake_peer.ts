@@ -1,11 +1,9 @@
 /**
  * A peer that says what a test wants: it speaks to comparison servers and takes part in nothing.
- *
- * @module
  */
 
 import { Journal } from "../../../src/history/journal.ts";
-import { TcpServer } from "../../../src/net/tcp_server.ts";
+import type { Member } from "../../../src/manager/wire/manager_messages.ts";
 import {
   type ControlReply,
   type ControlRequest,
@@ -13,7 +11,7 @@ import {
   type End,
   type Start,
 } from "../../../src/multicast/wire/control_messages.ts";
-import type { Member } from "../../../src/manager/wire/manager_messages.ts";
+import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { journalChunks } from "../../../src/peer/host/journal_transfer.ts";
 
 /** What a peer does when a run starts; `say` resolves when the message is on its way. */

@@ -4,10 +4,10 @@ import { Comparison } from "../../../src/compare/host/comparison.ts";
 import { findOutdated } from "../../../src/compare/host/group_run.ts";
 import type { GroupRunEvent } from "../../../src/compare/host/run_events.ts";
 import type { RunSpec } from "../../../src/compare/host/run_spec.ts";
-import type { ControlReply, Progress } from "../../../src/multicast/wire/control_messages.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
-import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
+import type { ControlReply, Progress } from "../../../src/multicast/wire/control_messages.ts";
 import { ioTest } from "../../permissions.ts";
+import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
 
 const SPEC: RunSpec = {
   order: "lamport",

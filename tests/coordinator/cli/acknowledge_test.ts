@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { runHere } from "../../cli/run_here.ts";
 import { runToEnd } from "../../cli/processes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
+import { ioTest } from "../../permissions.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
-import { ioTest } from "../../permissions.ts";
 
 const COORDINATOR = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
 const WITH_SERVER = { ignore: NATS_SERVER === null };

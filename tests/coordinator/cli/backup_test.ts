@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
-import { pause } from "../../../src/os/pause.ts";
-import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { writeStoreFile } from "../../../src/coordinator/host/copy/file_target.ts";
 import { ReplicatedStore } from "../../../src/coordinator/host/copy/stream_source.ts";
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import type { Message } from "../../../src/persistent/protocol/messages.ts";
 import { call } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { type Ending, runToEnd } from "../../cli/processes.ts";
@@ -14,6 +14,8 @@ import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
 import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import {
   contentsOf,
@@ -23,8 +25,6 @@ import {
   sourceOf,
   UNWATCHED,
 } from "../host/copy/stores.ts";
-import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
-import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const NEEDS_NATS = { ignore: NATS_SERVER === null };

@@ -4,10 +4,10 @@ import { type JetStreamManager, jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { refuses, runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { contentsOf, filesIn, makeStore } from "../host/repair/damaged_stores.ts";
-import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
-import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const NEEDS_NATS = { ignore: NATS_SERVER === null };

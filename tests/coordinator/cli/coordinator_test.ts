@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import type { Address } from "../../../src/base/address.ts";
 import {
   CoordinatorClient,
   newRequestId,
 } from "../../../src/persistent/host/coordinator_client.ts";
 import type { Reply } from "../../../src/persistent/protocol/messages.ts";
-import type { Address } from "../../../src/base/address.ts";
 import { assertRefused, type Program, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";

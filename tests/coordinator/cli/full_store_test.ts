@@ -13,8 +13,8 @@ import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const SIZE_BYTES = 2 * 1024 * 1024;
 

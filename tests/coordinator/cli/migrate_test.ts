@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
-import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { writeReplicatedStore } from "../../../src/coordinator/host/copy/stream_target.ts";
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
+import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { fileSource } from "../host/copy/stores.ts";
-import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
-import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
-import { ioTest } from "../../permissions.ts";
 
 function withServer(name: string, test: (cluster: NatsCluster, folder: string) => Promise<void>) {
   ioTest(`coordinator migrate: ${name}`, { ignore: NATS_SERVER === null }, async () => {

@@ -6,9 +6,9 @@ import { formatAddress } from "../../../src/base/address.ts";
 import { RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { ioTest } from "../../permissions.ts";
+import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
 

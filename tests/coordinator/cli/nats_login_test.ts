@@ -13,9 +13,9 @@ import { type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { makeCertificates, openssl, Operator, seedOf } from "../../persistent/nats_keys.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
 

@@ -11,8 +11,8 @@ import { decodeEntry } from "../../../src/persistent/wire/stored_data.ts";
 import { ask } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
-import { type ClusterOptions, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { type ClusterOptions, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 type Participant = Awaited<ReturnType<ReplicatedGroup["startAll"]>>[number];

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { jetstreamManager, type StreamConfig } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
-import { pause } from "../../../src/os/pause.ts";
 import { type Address, formatAddress } from "../../../src/base/address.ts";
 import { JetStream } from "../../../src/coordinator/host/replication/jet_stream.ts";
+import { pause } from "../../../src/os/pause.ts";
 import {
   emptyEntry,
   INITIAL_POSITION,
@@ -12,8 +12,8 @@ import { StreamFailure } from "../../../src/persistent/protocol/replication/task
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../../persistent/nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };

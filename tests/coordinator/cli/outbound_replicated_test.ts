@@ -1,14 +1,14 @@
 /** Members without a port, in front of several coordinators. */
 
 import assert from "node:assert/strict";
+import { formatAddress } from "../../../src/base/address.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
-import { formatAddress } from "../../../src/base/address.ts";
 import { MAX_MEMBERS } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { delivered, OutboundMember } from "../../persistent/host/outbound_member.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
-import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 ioTest("outbound members get everything through a follower and across leaders", {

@@ -3,8 +3,8 @@
 import { type Address, formatAddress } from "../../../src/base/address.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
 import { freePorts } from "../../free_ports.ts";
-import type { NatsCluster } from "../../persistent/nats_cluster.ts";
 import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
+import type { NatsCluster } from "../../persistent/nats_cluster.ts";
 
 /** A persistent multicast with a replicated store. Its coordinators are processes. */
 export class ReplicatedGroup extends PersistentGroup {
@@ -24,9 +24,11 @@ export class ReplicatedGroup extends PersistentGroup {
     return group;
   }
 
-  /** Starts none yet.
+  /**
+   * Starts none yet.
    *
-   * @param store The options that name the store. */
+   * @param store The options that name the store.
+   */
   constructor(store: readonly string[], count: number, tdSeconds = 3600) {
     super(tdSeconds);
     this.addresses = freePorts(count).map((port) => ({ host: "127.0.0.1", port }));

@@ -5,11 +5,11 @@
  */
 
 import { parseArgs } from "node:util";
-import { pause } from "../../../src/os/pause.ts";
 import { Random } from "../../../src/base/random.ts";
+import { pause } from "../../../src/os/pause.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
-import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { judge, Load } from "../../persistent/cli/persistent_kills.ts";
+import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const IDS = ["a", "b", "c", "d", "e"];

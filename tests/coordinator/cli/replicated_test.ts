@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { formatAddress } from "../../../src/base/address.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import { runHere } from "../../cli/run_here.ts";
 import { effort } from "../../effort.ts";
-import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
+import { ioTest } from "../../permissions.ts";
 import { got, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 import { killReplicated } from "./replicated_kills.ts";
-import { ioTest } from "../../permissions.ts";
 
 /** Runs a test with one server: what coordinators do among themselves needs no more. */
 function withServer(name: string, test: (cluster: NatsCluster) => Promise<void>): void {

@@ -3,8 +3,8 @@ import { LivePanel } from "../../../src/cli/terminal/live_panel.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
-import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
 import { ioTest } from "../../permissions.ts";
+import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
 
 function words({ place }: PersistentGroup, ...more: string[]): string[] {
   return [

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
+import { encodeFrame } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
+import type { CoordinatorEvent } from "../../../src/coordinator/host/coordinator_events.ts";
 import {
   CoordinatorHost,
   type CoordinatorHostOptions,
 } from "../../../src/coordinator/host/coordinator_host.ts";
-import type { CoordinatorEvent } from "../../../src/coordinator/host/coordinator_events.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
-import { encodeFrame } from "../../../src/codec/framing.ts";
-import { decodeValue } from "../../../src/codec/msgpack.ts";
 import type { OkReply } from "../../../src/persistent/protocol/messages.ts";
 import {
   type CoordinatorReply,
   decodeCoordinatorReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { Receiver } from "../../persistent/host/receiver.ts";
 import { ioTest } from "../../permissions.ts";
+import { Receiver } from "../../persistent/host/receiver.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ownIdentity } from "../../../src/os/process_identity.ts";
+import { DeliveryConnections } from "../../../src/coordinator/host/delivery_connections.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
-import { DeliveryConnections } from "../../../src/coordinator/host/delivery_connections.ts";
+import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { outboundAddress } from "../../../src/persistent/protocol/outbound_address.ts";
 import type { Open } from "../../../src/persistent/wire/persistent_messages.ts";
 import { ioTest } from "../../permissions.ts";
@@ -35,8 +35,10 @@ ioTest(
   },
 );
 
-/** Connects to a participant with this identity, and again after `then`. Returns whether the second
- * attempt's failure counts as proof that the participant has exited. */
+/**
+ * Connects to a participant with this identity, and again after `then`. Returns whether the second
+ * attempt's failure counts as proof that the participant has exited.
+ */
 async function isGoneAfter(
   process: unknown,
   then: "close" | "answer as another",

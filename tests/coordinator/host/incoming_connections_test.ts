@@ -1,10 +1,10 @@
 /** A coordinator's side of the delivery connections that participants open. */
 
 import assert from "node:assert/strict";
-import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import { CoordinatorHost } from "../../../src/coordinator/host/coordinator_host.ts";
 import type { CoordinatorEvent } from "../../../src/coordinator/host/coordinator_events.ts";
+import { CoordinatorHost } from "../../../src/coordinator/host/coordinator_host.ts";
 import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";

@@ -4,12 +4,17 @@
  */
 
 import assert from "node:assert/strict";
-import { checkEverywhere } from "../../../src/gossip/checkers/stores.ts";
+import { Random } from "../../../src/base/random.ts";
 import { checkGossip } from "../../../src/gossip/checkers/check_gossip.ts";
-import type { Digest, ExchangeAction, Rumor } from "../../../src/gossip/history/exchange_steps.ts";
 import { checkExchanges } from "../../../src/gossip/checkers/exchanges.ts";
 import { checkFirewalls } from "../../../src/gossip/checkers/firewalls.ts";
+import { checkPace } from "../../../src/gossip/checkers/latency.ts";
+import { checkMeasured } from "../../../src/gossip/checkers/measures.ts";
+import { checkPeers } from "../../../src/gossip/checkers/members.ts";
+import { checkOnce } from "../../../src/gossip/checkers/rumors.ts";
 import { checkSchedule } from "../../../src/gossip/checkers/schedule.ts";
+import { checkEverywhere } from "../../../src/gossip/checkers/stores.ts";
+import type { Digest, ExchangeAction, Rumor } from "../../../src/gossip/history/exchange_steps.ts";
 import type {
   GossipEvent,
   GossipHistory,
@@ -18,11 +23,6 @@ import type {
   RumorSendCount,
   SaidRumor,
 } from "../../../src/gossip/history/gossip_history.ts";
-import { Random } from "../../../src/base/random.ts";
-import { checkMeasured } from "../../../src/gossip/checkers/measures.ts";
-import { checkPace } from "../../../src/gossip/checkers/latency.ts";
-import { checkPeers } from "../../../src/gossip/checkers/members.ts";
-import { checkOnce } from "../../../src/gossip/checkers/rumors.ts";
 
 const NODES = 3;
 const LIMITS = {

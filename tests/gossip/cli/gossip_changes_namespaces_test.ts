@@ -3,11 +3,11 @@
  */
 
 import assert from "node:assert/strict";
-import { Gossips, hears, upOf } from "./gossips.ts";
-import { ask } from "../../cli/nodes.ts";
 import { type Machine, Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import { ask } from "../../cli/nodes.ts";
 import type { Program } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { Gossips, hears, upOf } from "./gossips.ts";
 
 const reason = await whyNoNamespaces();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;

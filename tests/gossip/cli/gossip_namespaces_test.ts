@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { effort } from "../../effort.ts";
-import { Gossips, heardBy, upOf } from "./gossips.ts";
-import { ask } from "../../cli/nodes.ts";
 import { Machines, whyNoNamespaces } from "../../cli/network_namespaces.ts";
+import { ask } from "../../cli/nodes.ts";
 import type { Program } from "../../cli/processes.ts";
+import { effort } from "../../effort.ts";
 import { ioTest } from "../../permissions.ts";
+import { Gossips, heardBy, upOf } from "./gossips.ts";
 
 const reason = await whyNoNamespaces();
 /** Shows in the test's name why it is skipped. */

@@ -9,10 +9,10 @@
 
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import { pause } from "../../../src/os/pause.ts";
 import { Random } from "../../../src/base/random.ts";
-import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
+import { pause } from "../../../src/os/pause.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
+import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
 
 /** Threads that only compete with the nodes for CPU time. */
 const BUSY_THREADS = 2;

@@ -1,15 +1,11 @@
-/**
- * A node of a gossip network on a real terminal.
- *
- * @module
- */
+/** A node of a gossip network on a real terminal. */
 
 import assert from "node:assert/strict";
-import { Gossips, hears } from "./gossips.ts";
 import { ask } from "../../cli/nodes.ts";
-import { RunningProcess } from "../../cli/processes.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
+import { RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { Gossips, hears } from "./gossips.ts";
 
 /** Wide enough that no error message wraps, however long the file's name is. */
 const person = new Onlooker(PORTS, 400);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
-import { ask } from "../../cli/nodes.ts";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
+import { ask } from "../../cli/nodes.ts";
 import { assertRefused, type Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
 
 const isPosix = Deno.build.os !== "windows";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
+import { only, SimulateCommand, testCampaign } from "../../app/cli/simulations.ts";
 import { assertRefused } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { only, SimulateCommand, testCampaign } from "../../app/cli/simulations.ts";
 import { ioTest } from "../../permissions.ts";
 
 const SWARM = new SimulateCommand("simulate", "gossip", "--swarm");

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { PAPER_TABLES } from "../../../src/gossip/simulator/demers_1987.ts";
 import { EpidemicTrials } from "../../../src/gossip/simulator/epidemic_trials.ts";
+import { SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { type Ending, type PrintedEvent, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { ioTest } from "../../permissions.ts";
 
 const GOSSIP = ["simulate", "gossip"];

@@ -11,8 +11,8 @@ import {
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS, News } from "../../news.ts";
-import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 import { ioTest } from "../../permissions.ts";
+import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** The options that a test may override. */
 type Overrides = Partial<Omit<GossipHostOptions, "onEvent">>;

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
+import { formatAddress } from "../../../src/base/address.ts";
 import {
   type GossipHandler,
   GossipTransport,
   MAX_UDP_BYTES,
 } from "../../../src/gossip/host/gossip_transport.ts";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { GossipMessage } from "../../../src/gossip/protocol/messages.ts";
-import { formatAddress } from "../../../src/base/address.ts";
 import { encodeGossip, MAX_GOSSIP_BYTES } from "../../../src/gossip/wire/gossip_messages.ts";
 import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS, News } from "../../news.ts";
-import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 import { ioTest } from "../../permissions.ts";
+import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** A transport, and the calls to its handler. */
 class Endpoint implements GossipHandler, AsyncDisposable {

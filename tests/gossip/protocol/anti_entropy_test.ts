@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
 import { AntiEntropy } from "../../../src/gossip/protocol/anti_entropy.ts";
 import type { Rumor, RumorMessage } from "../../../src/gossip/protocol/messages.ts";
 import { RumorStore } from "../../../src/gossip/protocol/rumor_store.ts";
 import { SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
-import { Random } from "../../../src/base/random.ts";
 
 /** One node's rumors and anti-entropy. */
 class Side {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
 import {
   type DetectorOutbox,
   FailureDetector,
@@ -11,7 +12,6 @@ import {
   type MemberState,
   REFUSAL_PROBE,
 } from "../../../src/gossip/protocol/messages.ts";
-import { Random } from "../../../src/base/random.ts";
 import { record } from "../wire/gossip_fixture.ts";
 
 const OPTIONS: MembershipOptions = {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
 import { LostMembers } from "../../../src/gossip/protocol/lost_members.ts";
 import { isNewer, MemberTable } from "../../../src/gossip/protocol/member_table.ts";
 import type { MemberState } from "../../../src/gossip/protocol/messages.ts";
-import { Random } from "../../../src/base/random.ts";
 import { record } from "../wire/gossip_fixture.ts";
 
 Deno.test("of two records the higher incarnation is newer, and then the higher state", () => {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
 import { DEFAULT_MEMBERSHIP } from "../../../src/gossip/protocol/gossip_options.ts";
 import { Membership } from "../../../src/gossip/protocol/membership.ts";
-import { MAX_UPDATES_PER_MESSAGE } from "../../../src/gossip/protocol/update_queue.ts";
 import {
   MAX_MEMBERS,
   type MembershipMessage,
   type MemberState,
 } from "../../../src/gossip/protocol/messages.ts";
-import { Random } from "../../../src/base/random.ts";
-import { VirtualGossip, type VirtualGossipOptions } from "./virtual_gossip.ts";
-import { record } from "../wire/gossip_fixture.ts";
+import { MAX_UPDATES_PER_MESSAGE } from "../../../src/gossip/protocol/update_queue.ts";
 import { effort } from "../../effort.ts";
+import { record } from "../wire/gossip_fixture.ts";
+import { VirtualGossip, type VirtualGossipOptions } from "./virtual_gossip.ts";
 
 const { probeIntervalMs, probeTimeoutMs, suspicionMs } = DEFAULT_MEMBERSHIP;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { Random } from "../../../src/base/random.ts";
 import type { MongeringOptions } from "../../../src/gossip/protocol/gossip_options.ts";
 import { RumorMongering } from "../../../src/gossip/protocol/rumor_mongering.ts";
-import { Random } from "../../../src/base/random.ts";
 
 const KNOWN = true;
 const FRESH = false;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { DigestIndex, MAX_RANGES, SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
 import { Random } from "../../../src/base/random.ts";
+import { DigestIndex, MAX_RANGES, SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
 
 function id(origin: string, run: number, seq: number) {
   return { origin, run, seq };

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import type { MemberRecord } from "../../../src/gossip/protocol/messages.ts";
 import {
   epidemicRounds,
   MAX_QUEUED,
   MAX_UPDATES_PER_MESSAGE,
   UpdateQueue,
 } from "../../../src/gossip/protocol/update_queue.ts";
-import type { MemberRecord } from "../../../src/gossip/protocol/messages.ts";
 import { record } from "../wire/gossip_fixture.ts";
 
 const KEEP_MS = 100;

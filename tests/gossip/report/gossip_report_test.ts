@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import {
-  gossipSwarmReport,
-  SPREAD_STEPS_MAX,
-} from "../../../src/gossip/report/gossip_swarm_report.ts";
-import { swarmSteps } from "../../../src/gossip/report/model/swarm_steps.ts";
-import { epidemicCurves } from "../../../src/gossip/report/gossip_report.ts";
-import {
   GOSSIP_PROPERTY_DESCRIPTIONS,
   type GossipEvent,
   type GossipHistory,
 } from "../../../src/gossip/history/gossip_history.ts";
+import { epidemicCurves } from "../../../src/gossip/report/gossip_report.ts";
+import {
+  gossipSwarmReport,
+  SPREAD_STEPS_MAX,
+} from "../../../src/gossip/report/gossip_swarm_report.ts";
+import { swarmSteps } from "../../../src/gossip/report/model/swarm_steps.ts";
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [] } as const;
 

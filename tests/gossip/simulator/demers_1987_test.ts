@@ -4,8 +4,6 @@
  * Demers, Greene, Hauser, Irish, Larson, Shenker, Sturgis, Swinehart, Terry: Epidemic Algorithms for
  * Replicated Database Maintenance. PODC 1987. Each test names the section. All trials are from fixed
  * seeds.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -19,12 +17,12 @@ import {
   requiredTrials,
   tolerance,
 } from "../../../src/gossip/simulator/demers_1987.ts";
+import { Epidemic, type EpidemicOptions } from "../../../src/gossip/simulator/epidemic.ts";
 import {
   type EpidemicStatistics,
   EpidemicTrials,
 } from "../../../src/gossip/simulator/epidemic_trials.ts";
 import { effort } from "../../effort.ts";
-import { Epidemic, type EpidemicOptions } from "../../../src/gossip/simulator/epidemic.ts";
 
 const PLAIN: EpidemicOptions = {
   nodes: PAPER_NODES,

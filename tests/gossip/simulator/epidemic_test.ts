@@ -3,6 +3,13 @@ import fc from "fast-check";
 import { BrokenInvariant } from "../../../src/base/assert.ts";
 import { Random } from "../../../src/base/random.ts";
 import {
+  Epidemic,
+  type EpidemicOptions,
+  type EpidemicResult,
+  GOSSIP_MODES,
+  PartnerSampler,
+} from "../../../src/gossip/simulator/epidemic.ts";
+import {
   CURVE_CYCLES_MAX,
   CURVE_TRIALS_MAX,
   EpidemicCurve,
@@ -10,13 +17,6 @@ import {
   EpidemicTrials,
   RunningMean,
 } from "../../../src/gossip/simulator/epidemic_trials.ts";
-import {
-  Epidemic,
-  type EpidemicOptions,
-  type EpidemicResult,
-  GOSSIP_MODES,
-  PartnerSampler,
-} from "../../../src/gossip/simulator/epidemic.ts";
 
 const PLAIN: EpidemicOptions = {
   nodes: 2,

@@ -13,8 +13,8 @@ import {
   NO_GOSSIP_FAULTS,
   noGossipFaultCounts,
 } from "../../../src/gossip/simulator/gossip_faults.ts";
-import type { GossipSimulationOptions } from "../../../src/gossip/simulator/gossip_simulation_options.ts";
 import { GossipSimulation } from "../../../src/gossip/simulator/gossip_simulation.ts";
+import type { GossipSimulationOptions } from "../../../src/gossip/simulator/gossip_simulation_options.ts";
 import { drawGossipRun } from "../../../src/gossip/simulator/gossip_swarm.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";

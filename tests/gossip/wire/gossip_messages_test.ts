@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import {
   type GossipBody,
   type GossipMessage,
@@ -6,7 +7,6 @@ import {
   MAX_RUMOR_BYTES,
 } from "../../../src/gossip/protocol/messages.ts";
 import { MAX_RUNS } from "../../../src/gossip/protocol/seen_rumors.ts";
-import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import {
   decodeGossip,
   encodeGossip,
@@ -17,10 +17,10 @@ import {
   MAX_NODE_NAME,
   readGossip,
 } from "../../../src/gossip/wire/gossip_messages.ts";
-import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
+import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import { RingDatagramKind } from "../../../src/token_ring/wire/ring_datagrams.ts";
-import { ENVELOPE, gossip, GOSSIP_BODIES } from "./gossip_fixture.ts";
 import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
+import { ENVELOPE, gossip, GOSSIP_BODIES } from "./gossip_fixture.ts";
 
 const BODIES: readonly GossipBody[] = Object.values(GOSSIP_BODIES);
 const VALID = BODIES.map((body) => encodeGossip(gossip(body)));

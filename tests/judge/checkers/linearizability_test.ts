@@ -1,16 +1,12 @@
-/**
- * Linearizability: against all orders of small histories, and on simulated stores.
- *
- * @module
- */
+/** Linearizability: against all orders of small histories, and on simulated stores. */
 
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
 import { findCounterConflict } from "../../../src/judge/checkers/counter_conflict.ts";
-import { hasOrder } from "../../../src/judge/checkers/search.ts";
+import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
 import { narrow } from "../../../src/judge/checkers/narrow.ts";
 import { findRegisterConflict } from "../../../src/judge/checkers/register_conflict.ts";
+import { hasOrder } from "../../../src/judge/checkers/search.ts";
 import { findSmallestConflict } from "../../../src/judge/checkers/smallest_conflict.ts";
 import { SWAP, toSteps } from "../../../src/judge/checkers/steps.ts";
 import type { Operation, OperationKind } from "../../../src/judge/history/operation.ts";

@@ -1,12 +1,8 @@
-/**
- * `mpcomm judge`: what it prints, and how it ends.
- *
- * @module
- */
+/** `mpcomm judge`: what it prints, and how it ends. */
 
 import assert from "node:assert/strict";
-import { inFolder } from "../../cli/reports.ts";
 import type { Ending } from "../../cli/processes.ts";
+import { inFolder } from "../../cli/reports.ts";
 import { refuses, runHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 

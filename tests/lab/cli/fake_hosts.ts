@@ -8,10 +8,10 @@
  */
 
 import { ownPlatform } from "../../../src/lab/cli/hosts/executables.ts";
-import { freePort } from "../../free_ports.ts";
 import { mpcommWords } from "../../cli/mpcomm.ts";
 import { ProcessTag } from "../../cli/processes.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { freePort } from "../../free_ports.ts";
 
 /** `ssh ... -- HOST SCRIPT`, without anything to connect to. */
 const SSH = `#!/bin/sh
@@ -132,8 +132,10 @@ export class FakeHosts implements AsyncDisposable {
   }
 }
 
-/** A script that becomes the mpcomm that is tested, with the cache that it has here. It says its version
- * itself, as every host is asked for it. */
+/**
+ * A script that becomes the mpcomm that is tested, with the cache that it has here. It says its version
+ * itself, as every host is asked for it.
+ */
 function executable(): string {
   const words = mpcommWords().map((word) => `'${word}'`).join(" ");
   return `#!/bin/sh\n[ "$*" != --version ] || { echo "mpcomm 0.0.0"; exit; }\nHOME='${

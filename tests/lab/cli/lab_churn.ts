@@ -2,8 +2,6 @@
  * Kills processes of a group and starts them again, 200 times under load, and judges the logs:
  * `lab_churn.ts [KILLS]`. Half of that happens in each total order, since a run has at most 200
  * processes.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -14,8 +12,10 @@ const KILLS = 200;
 const PEERS = 5;
 const ORDERS = ["lamport", "sequencer"];
 
-/** So often a process is killed, and then started again: on a busy machine that takes a while, and the
- * others need a majority. */
+/**
+ * So often a process is killed, and then started again: on a busy machine that takes a while, and the
+ * others need a majority.
+ */
 const EVERY_MS = 2000;
 const AGAIN_MS = 500;
 

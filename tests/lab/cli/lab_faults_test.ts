@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { assertClean, type Ending, runsOf, runToEnd } from "../../cli/processes.ts";
 import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
+import { assertClean, type Ending, runsOf, runToEnd } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { FakeHosts } from "./fake_hosts.ts";
 import { ioTest } from "../../permissions.ts";
+import { FakeHosts } from "./fake_hosts.ts";
 
 const LAB = ["lab", "--topology", "lan", "--interval", "5-15ms", "--json"];
 

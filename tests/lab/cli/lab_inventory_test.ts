@@ -1,7 +1,4 @@
 import assert from "node:assert/strict";
-import { freePort } from "../../free_ports.ts";
-import { FakeHosts } from "./fake_hosts.ts";
-import { look, ofType } from "../../compare/cli/live_viewer.ts";
 import {
   assertClean,
   assertRefused,
@@ -11,7 +8,10 @@ import {
 } from "../../cli/processes.ts";
 import { readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { look, ofType } from "../../compare/cli/live_viewer.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { FakeHosts } from "./fake_hosts.ts";
 
 const linux = Deno.build.os === "linux";
 const REGIONS = ["us-east-1", "eu-central-1", "us-east-1"] as const;

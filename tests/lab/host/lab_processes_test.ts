@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Launcher } from "../../../src/lab/host/launcher.ts";
 import { LabProcesses, type Received } from "../../../src/lab/host/lab_processes.ts";
+import type { Launcher } from "../../../src/lab/host/launcher.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A place where every process is this script. */

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { askManager } from "../../../src/manager/host/manager_client.ts";
 import { readAddress } from "../../../src/base/address.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
-import { addressOf, Group, plain, startManager } from "../../compare/cli/group.ts";
+import { askManager } from "../../../src/manager/host/manager_client.ts";
 import { assertRefused, type Ending } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
+import { addressOf, Group, plain, startManager } from "../../compare/cli/group.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest("manager list prints the group, as a table and as JSON", async () => {

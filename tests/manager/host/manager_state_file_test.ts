@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { ownBoot } from "../../../src/os/process_identity.ts";
 import { askManager, readList } from "../../../src/manager/host/manager_client.ts";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import {
   ManagerStateFile,
   type StateFileOptions,
 } from "../../../src/manager/host/manager_state_file.ts";
+import { ownBoot } from "../../../src/os/process_identity.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { STATE_FORMAT_1 } from "./manager_state_fixture.ts";

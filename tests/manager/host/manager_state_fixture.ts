@@ -1,8 +1,4 @@
-/**
- * Stored data of a manager, for tests.
- *
- * @module
- */
+/** Stored data of a manager, for tests. */
 
 /** A state file of format 1, written under the boot ID `BOOT`. Later releases must open it. */
 export const STATE_FORMAT_1 = '{"format":"mpcomm manager 1","boot":"BOOT","groups":[{"name":"g",' +

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import type { Address } from "../../../src/base/address.ts";
+import { encodeFrame } from "../../../src/codec/framing.ts";
 import {
   askManager,
   listMembers,
@@ -11,14 +13,12 @@ import {
   ManagerServer,
   type MembershipChange,
 } from "../../../src/manager/host/manager_server.ts";
-import { externalHosts } from "../../../src/net/own_addresses.ts";
-import { TcpServer } from "../../../src/net/tcp_server.ts";
-import type { Address } from "../../../src/base/address.ts";
-import { encodeFrame } from "../../../src/codec/framing.ts";
 import {
   decodeManagerRequest,
   type Registrant,
 } from "../../../src/manager/wire/manager_messages.ts";
+import { externalHosts } from "../../../src/net/own_addresses.ts";
+import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 

@@ -1,8 +1,4 @@
-/**
- * What a group manager is asked, and what it answers, for tests.
- *
- * @module
- */
+/** What a group manager is asked, and what it answers, for tests. */
 
 import type { ManagerReply, ManagerRequest } from "../../../src/manager/wire/manager_messages.ts";
 

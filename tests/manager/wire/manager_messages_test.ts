@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import {
   decodeManagerReply,
   decodeManagerRequest,
@@ -8,9 +9,8 @@ import {
   MAX_MEMBERS,
   type Member,
 } from "../../../src/manager/wire/manager_messages.ts";
-import { decodeValue } from "../../../src/codec/msgpack.ts";
-import { assertWrong, travel } from "../../multicast/wire/messages.ts";
 import { hex, unhex } from "../../codec/hex.ts";
+import { assertWrong, travel } from "../../multicast/wire/messages.ts";
 import { registrant, replies, requests } from "./manager_fixture.ts";
 
 Deno.test("every request and every reply survives a round trip", () => {

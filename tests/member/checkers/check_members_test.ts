@@ -1,8 +1,4 @@
-/**
- * The checkers of groups of programs, on histories written by hand.
- *
- * @module
- */
+/** The checkers of groups of programs, on histories written by hand. */
 
 import assert from "node:assert/strict";
 import { checkMembers } from "../../../src/member/checkers/check_members.ts";
@@ -12,8 +8,10 @@ import type {
   UntimedEvent,
 } from "../../../src/member/history/member_history.ts";
 
-/** Writes a history, a millisecond for each event. Processes 0, 1 and 2 are a, b and c: they have
- * started group 1, and delivered m1. */
+/**
+ * Writes a history, a millisecond for each event. Processes 0, 1 and 2 are a, b and c: they have
+ * started group 1, and delivered m1.
+ */
 class HistoryWriter {
   readonly #events: MemberEvent[] = [];
   #processes = 0;

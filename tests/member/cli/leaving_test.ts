@@ -1,8 +1,4 @@
-/**
- * Members and their clients when the group can't go on.
- *
- * @module
- */
+/** Members and their clients when the group can't go on. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";

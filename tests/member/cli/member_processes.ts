@@ -1,8 +1,4 @@
-/**
- * Real `mpcomm member` processes, and the operator's commands for them.
- *
- * @module
- */
+/** Real `mpcomm member` processes, and the operator's commands for them. */
 
 import assert from "node:assert/strict";
 import {

@@ -1,8 +1,4 @@
-/**
- * What operators see of a member's start and end.
- *
- * @module
- */
+/** What operators see of a member's start and end. */
 
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { startHere } from "../../cli/run_here.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { ioTest } from "../../permissions.ts";
 import { decodeSizeAnswer, encodeSizeProbe } from "../../../src/multicast/wire/probe_datagram.ts";
+import { startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 ioTest("a program may send final messages after its member was asked to stop", async () => {
   using folder = new TemporaryFolder();

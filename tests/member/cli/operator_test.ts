@@ -25,8 +25,10 @@ function writeMembers(folder: TemporaryFolder, ports: Readonly<Record<string, nu
   return `${folder}/members.txt`;
 }
 
-/** Forwards TCP and UDP from one port to another. Stopping it closes its connections and frees the
- * port, as the end of a proxy's process does. */
+/**
+ * Forwards TCP and UDP from one port to another. Stopping it closes its connections and frees the
+ * port, as the end of a proxy's process does.
+ */
 class Proxy implements Disposable {
   readonly #sockets = new Set<Socket>();
   readonly #udp: Deno.DatagramConn;

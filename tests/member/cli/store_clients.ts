@@ -1,11 +1,9 @@
 /**
  * Clients of the store in `examples/14_store`, who write down what they asked and were answered.
- *
- * @module
  */
 
-import type { Operation } from "../../../src/judge/history/operation.ts";
 import type { Random } from "../../../src/base/random.ts";
+import type { Operation } from "../../../src/judge/history/operation.ts";
 
 /** An operation that may not be answered yet. */
 type Asked = { -readonly [Field in keyof Operation]: Operation[Field] };

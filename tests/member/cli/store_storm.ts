@@ -4,15 +4,13 @@
  *
  * `deno task campaigns store [--runs 1000] [--seed S]` is a campaign. A seed decides what is planned in a run,
  * not what comes of it: these are real processes.
- *
- * @module
  */
 
 import { parseArgs } from "node:util";
-import { pause } from "../../../src/os/pause.ts";
 import { Random } from "../../../src/base/random.ts";
 import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
 import type { Operation } from "../../../src/judge/history/operation.ts";
+import { pause } from "../../../src/os/pause.ts";
 import { inTime } from "../../news.ts";
 import { StoreClient } from "./store_clients.ts";
 import { type Part, PARTS, type Replica, Stores } from "./stores.ts";
@@ -121,9 +119,11 @@ export interface Run {
   readonly violations: readonly string[];
 }
 
-/** Runs with these seeds, one after the other.
+/**
+ * Runs with these seeds, one after the other.
  *
- * @throws {Error} if replicas don't come back. */
+ * @throws {Error} if replicas don't come back.
+ */
 export async function* storm(firstSeed: number, runs: number): AsyncGenerator<Run> {
   for (let done = 0; done < runs; done += RUNS_PER_GROUP) {
     const random = new Random([firstSeed + done]);

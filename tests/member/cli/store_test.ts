@@ -4,9 +4,9 @@ import { checkLinearizability } from "../../../src/judge/checkers/linearizabilit
 import type { Operation } from "../../../src/judge/history/operation.ts";
 import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { RunningProcess } from "../../cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 import { StoreClient } from "./store_clients.ts";
 import { EXAMPLE, PYTHON, Stores } from "./stores.ts";
-import { ioTest } from "../../permissions.ts";
 
 /** Multicasts more than a group takes at once, while it reads what comes of that. */
 const GROWING = `

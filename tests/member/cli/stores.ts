@@ -1,8 +1,4 @@
-/**
- * The replicas of the store in `examples/14_store`, as processes, with a manager.
- *
- * @module
- */
+/** The replicas of the store in `examples/14_store`, as processes, with a manager. */
 
 import { fileURLToPath } from "node:url";
 import { ProgramFolder, quoteForShell } from "../../app/cli/program_folder.ts";
@@ -108,8 +104,10 @@ export class Stores implements AsyncDisposable {
     this.replicas = replicas;
   }
 
-  /** Starts replicas with these options of `mpcomm member`; they are there when this resolves. They are
-   * listed in a file. */
+  /**
+   * Starts replicas with these options of `mpcomm member`; they are there when this resolves. They are
+   * listed in a file.
+   */
   static async start(count: number, ...options: string[]): Promise<Stores> {
     const folder = await ProgramFolder.create();
     const members = `${folder.path}/members.txt`;

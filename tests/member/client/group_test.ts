@@ -1,7 +1,5 @@
 /**
  * Programs that take part in a group through the module `mpcomm`, with the real command behind it.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -9,8 +7,8 @@ import { type Group, type GroupEvent, type GroupOptions, joinGroup } from "mpcom
 import { startHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { freePort } from "../../free_ports.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 type Delivery = GroupEvent & { type: "deliver" };
 

@@ -1,8 +1,6 @@
 /**
  * What the module `mpcomm` does with snapshots that JSON doesn't preserve, and with a member that fails.
  * A shell script stands in for the member.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

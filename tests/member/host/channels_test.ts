@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import { encodeFrame, frameBody } from "../../../src/codec/framing.ts";
+import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import type { RequestHandler } from "../../../src/member/host/channel.ts";
 import { JsonChannel } from "../../../src/member/host/json_channel.ts";
 import { MsgpackChannel } from "../../../src/member/host/msgpack_channel.ts";
 import type { Snapshot } from "../../../src/member/protocol/replica_log.ts";
-import { encodeFrame, frameBody } from "../../../src/codec/framing.ts";
-import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,16 +1,12 @@
-/**
- * Members of programs on real sockets, with streams in place of the programs.
- *
- * @module
- */
+/** Members of programs on real sockets, with streams in place of the programs. */
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { PassThrough, Writable } from "node:stream";
 import { encodeFrame } from "../../../src/codec/framing.ts";
+import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
-import { Registration } from "../../../src/manager/host/manager_client.ts";
 import { ioTest } from "../../permissions.ts";
 import { TestProgram, withManager } from "./test_program.ts";
 

@@ -5,8 +5,8 @@ import { connect } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { text } from "node:stream/consumers";
 import { openStreams } from "../../../src/member/host/program_streams.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 ioTest("a program at a Unix socket keeps reading after closing its output", async () => {
   using folder = new TemporaryFolder();

@@ -1,7 +1,5 @@
 /**
  * When a member is ready, how it has started, and what happens when its program doesn't keep up.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

@@ -1,19 +1,15 @@
-/**
- * A member on real sockets, with streams in place of its program.
- *
- * @module
- */
+/** A member on real sockets, with streams in place of its program. */
 
 import { PassThrough } from "node:stream";
-import { Authenticator } from "../../../src/net/authenticator.ts";
 import { FrameReader } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
+import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
 import {
   ProgramMember,
   type ProgramMemberOptions,
 } from "../../../src/member/host/program_member.ts";
 import type { Phase } from "../../../src/member/host/program_readiness.ts";
-import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import { Authenticator } from "../../../src/net/authenticator.ts";
 import { News } from "../../news.ts";
 
 /** An event that a program reads. */

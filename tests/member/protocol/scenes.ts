@@ -1,8 +1,4 @@
-/**
- * Steps that tests of programs in virtual time share.
- *
- * @module
- */
+/** Steps that tests of programs in virtual time share. */
 
 import assert from "node:assert/strict";
 import type { VirtualNamedGroupOptions } from "../../multicast/protocol/discovery/virtual_named_group.ts";

@@ -1,8 +1,4 @@
-/**
- * A group of programs doesn't split, and doesn't undo what it has delivered without an error.
- *
- * @module
- */
+/** A group of programs doesn't split, and doesn't undo what it has delivered without an error. */
 
 import assert from "node:assert/strict";
 import type { Order } from "../../../src/base/process.ts";

@@ -1,8 +1,6 @@
 /**
  * Runs that campaigns have found: each failed before its fix. Their options are written out, so that a
  * change in what the swarm draws doesn't take their meaning away.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

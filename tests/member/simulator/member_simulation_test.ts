@@ -1,15 +1,13 @@
 /**
  * The simulator of groups of programs: a short campaign, that a seed repeats its run, and that each
  * deliberate bug is caught.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import { findMemberViolations } from "../../../src/member/cli/member_campaign.ts";
 import { MEMBER_BUGS } from "../../../src/member/simulator/member_bugs.ts";
-import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
 import { plainMemberRun } from "../../../src/member/simulator/member_options.ts";
+import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
 import { drawMemberRun } from "../../../src/member/simulator/member_swarm.ts";
 import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
 import { effort } from "../../effort.ts";

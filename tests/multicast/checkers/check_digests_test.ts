@@ -1,13 +1,22 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import type { DigestSummary } from "../../../src/history/delivery_digest.ts";
+import type { Run } from "../../../src/history/run.ts";
 import {
   checkDigests,
   type DigestCheckResult,
 } from "../../../src/multicast/checkers/check_digests.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { type Outcome, type Property } from "../../../src/multicast/checkers/verdict.ts";
-import type { DigestSummary } from "../../../src/history/delivery_digest.ts";
-import type { Run } from "../../../src/history/run.ts";
+import { effort } from "../../effort.ts";
+import { describeSample, samples } from "./random_runs.ts";
+import {
+  DELIVERY_PROPERTIES,
+  type DeliveryProperty,
+  REFERENCE,
+  referenceMeasures,
+  ReferenceRun,
+} from "./reference.ts";
 import {
   type Action,
   cleanRun,
@@ -17,15 +26,6 @@ import {
   runOf,
   runOfActions,
 } from "./script.ts";
-import { describeSample, samples } from "./random_runs.ts";
-import {
-  DELIVERY_PROPERTIES,
-  type DeliveryProperty,
-  REFERENCE,
-  referenceMeasures,
-  ReferenceRun,
-} from "./reference.ts";
-import { effort } from "../../effort.ts";
 
 const runs = samples.filter(({ run, damaged }) =>
   damaged.size === 0 && run.cut === undefined && isDigestible(run)

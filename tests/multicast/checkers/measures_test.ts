@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { countInversions, countMoved } from "../../../src/multicast/checkers/displacement.ts";
 import { measure } from "../../../src/multicast/checkers/measures.ts";
-import { countPairs, longestIncreasing } from "./reference.ts";
-import { runOf } from "./script.ts";
 import {
   deliveredPerSecond,
   latencies,
   percentiles,
 } from "../../../src/multicast/history/latencies.ts";
 import { MessageIndex } from "../../../src/multicast/history/message_index.ts";
+import { countPairs, longestIncreasing } from "./reference.ts";
+import { runOf } from "./script.ts";
 
 function indexOf(scripts: readonly (string | null)[]): MessageIndex {
   return new MessageIndex(runOf(scripts));

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import type { Run } from "../../../src/history/run.ts";
 import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/check_run.ts";
 import {
   PROPERTIES,
   type Property,
   type Verdict,
 } from "../../../src/multicast/checkers/verdict.ts";
-import type { Run } from "../../../src/history/run.ts";
 import { type Action, cleanRun, runOf, runOfActions } from "./script.ts";
 import { assertProof } from "./witness.ts";
 

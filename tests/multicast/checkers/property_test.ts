@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { DELIVERY_PROPERTIES, REFERENCE, referenceMeasures, ReferenceRun } from "./reference.ts";
-import { describeSample, samples } from "./random_runs.ts";
-import { assertProof } from "./witness.ts";
 import { effort } from "../../effort.ts";
+import { describeSample, samples } from "./random_runs.ts";
+import { DELIVERY_PROPERTIES, REFERENCE, referenceMeasures, ReferenceRun } from "./reference.ts";
+import { assertProof } from "./witness.ts";
 
 Deno.test("each property is checked as its definition says, and its witness is a proof", () => {
   fc.assert(

@@ -1,8 +1,4 @@
-/**
- * Random small runs for property tests: clean ones with a few faults, and pure noise.
- *
- * @module
- */
+/** Random small runs for property tests: clean ones with a few faults, and pure noise. */
 
 import fc from "fast-check";
 import type { Run } from "../../../src/history/run.ts";

@@ -78,8 +78,10 @@ export class ReferenceRun {
       this.present.every((process) => !this.damaged.has(process) && !this.cut.has(process));
   }
 
-  /** A sender's messages in the sequence in which it certainly multicast them: as its own log has
-   * them, and then by their numbers, up to the first that may be missing. */
+  /**
+   * A sender's messages in the sequence in which it certainly multicast them: as its own log has
+   * them, and then by their numbers, up to the first that may be missing.
+   */
   sequenceOf(sender: number): string[] {
     const own = this.multicast.filter((m) => senderOf(m) === sender);
     const noted = this.anyNoted ? [...new Set(this.of(sender, "multicast"))] : [];
@@ -262,8 +264,10 @@ export function earlierOfSender(run: ReferenceRun, message: string): string[] {
   return sequence.slice(0, Math.max(0, sequence.indexOf(message)));
 }
 
-/** What must come before a message: its sender's earlier messages, and what its sender multicast
- * and delivered before. */
+/**
+ * What must come before a message: its sender's earlier messages, and what its sender multicast
+ * and delivered before.
+ */
 export function directDependencies(run: ReferenceRun, message: string): Set<string> {
   const actions = run.actions.get(senderOf(message)) ?? [];
   const multicast = actions.findIndex((action) =>

@@ -4,14 +4,12 @@
  * `m1` multicast its message 1, `r0:1` received message 1 of process 0, `d0:1` or `0:1` delivered it;
  * `@12` after a word is the logical clock, `+12` the time in milliseconds. `null` is a process that
  * left no journal. What the processes would have kept without a log can be had as well.
- *
- * @module
  */
 
 import { DeliveryDigest } from "../../../src/history/delivery_digest.ts";
+import { EVENT_KINDS, type EventKind, Journal } from "../../../src/history/journal.ts";
 import type { Run } from "../../../src/history/run.ts";
 import type { DigestRun } from "../../../src/multicast/checkers/digest_run.ts";
-import { EVENT_KINDS, type EventKind, Journal } from "../../../src/history/journal.ts";
 
 /** One event of a script. */
 export interface Action {
@@ -82,8 +80,10 @@ export function runOf(scripts: readonly (string | null)[], incomplete: number[] 
   );
 }
 
-/** A clean run in total order: message k of the list is multicast by `senders[k]`, received by the
- * others at once, and delivered by process p after `lags[p]` more messages. */
+/**
+ * A clean run in total order: message k of the list is multicast by `senders[k]`, received by the
+ * others at once, and delivered by process p after `lags[p]` more messages.
+ */
 export function cleanActions(senders: readonly number[], lags: readonly number[]): Action[][] {
   const actions: Action[][] = lags.map(() => []);
   const clocks = lags.map(() => 0);
@@ -109,8 +109,10 @@ export function cleanActions(senders: readonly number[], lags: readonly number[]
   return actions;
 }
 
-/** Forty messages of four processes in total order; each process delivers a little later than it
- * hears. */
+/**
+ * Forty messages of four processes in total order; each process delivers a little later than it
+ * hears.
+ */
 export function cleanRun(): Action[][] {
   const senders = Array.from({ length: 40 }, (_, k) => (k * 7 + (k >> 2)) % 4);
   return cleanActions(senders, [0, 2, 1, 3]);
@@ -129,8 +131,10 @@ export function digestsOf({ processes, journals, incomplete }: Run): DigestRun {
   return { processes, digests, incomplete };
 }
 
-/** Can the run's processes have been mpcomm's own? They number their messages 1, 2, 3... and note
- * each multicast, and they know no senders but each other. */
+/**
+ * Can the run's processes have been mpcomm's own? They number their messages 1, 2, 3... and note
+ * each multicast, and they know no senders but each other.
+ */
 export function isDigestible({ processes, journals }: Run): boolean {
   let multicasts = 0;
   let deliveries = 0;

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Run } from "../../../src/history/run.ts";
 import type { Departure, ViewRecord } from "../../../src/base/view_record.ts";
+import type { Run } from "../../../src/history/run.ts";
 import { checkRun, promised } from "../../../src/multicast/checkers/check_run.ts";
 import { effort } from "../../effort.ts";
+import { type Action, runOf } from "./script.ts";
 import {
   describeHistory,
   type Member,
@@ -11,7 +12,6 @@ import {
   viewHistories,
   type ViewHistory,
 } from "./view_runs.ts";
-import { type Action, runOf } from "./script.ts";
 import { assertProof } from "./witness.ts";
 
 /** Asserts that all that an order promises holds for a run. */

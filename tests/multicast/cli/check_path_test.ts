@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { checkPath } from "../../../src/multicast/cli/check_path.ts";
 import type { PathState } from "../../../src/base/path_state.ts";
+import { checkPath } from "../../../src/multicast/cli/check_path.ts";
 import {
   type PathMeasures,
   type PathOptions,

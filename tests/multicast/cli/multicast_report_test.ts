@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
-import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
+import { BUILD } from "../../../src/cli/version.ts";
 import { loggedReport } from "../../../src/compare/cli/logged_report.ts";
+import type { NetworkTrace } from "../../../src/history/network_trace.ts";
+import type { Run } from "../../../src/history/run.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import {
   CUT_SHORT,
   multicastReport,
   reportRun,
 } from "../../../src/multicast/cli/multicast_report.ts";
-import { Terminal } from "../../../src/cli/terminal/terminal.ts";
-import { BUILD } from "../../../src/cli/version.ts";
-import type { NetworkTrace } from "../../../src/history/network_trace.ts";
-import type { Run } from "../../../src/history/run.ts";
+import { checkLoggedRun, runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import type { OrderReport } from "../../../src/report/report_data.ts";
-import { runOf } from "../checkers/script.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { checkLoggedRun, runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { ioTest } from "../../permissions.ts";
+import { runOf } from "../checkers/script.ts";
 
 const MADE = { version: "1.2.3", command: null, facts: [] };
 

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
-import { command } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
-import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import { simulationNotes } from "../../../src/multicast/cli/save_simulation.ts";
-import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
-import { noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
+import { command } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { withoutLimits } from "../../../src/multicast/simulator/order_simulation_options.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
+import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
+import { noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
+import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { assertRefused, RunningProcess } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");

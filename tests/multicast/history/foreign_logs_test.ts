@@ -1,6 +1,4 @@
-/**
- * Logs as other people's programs write them.
- */
+/** Logs as other people's programs write them. */
 
 import assert from "node:assert/strict";
 import fc from "fast-check";

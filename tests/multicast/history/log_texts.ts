@@ -1,15 +1,11 @@
-/**
- * Folders of logs as texts, read without a disk.
- *
- * @module
- */
+/** Folders of logs as texts, read without a disk. */
 
 import { formatJournal } from "../../../src/history/json_lines.ts";
 import { parseLog } from "../../../src/history/parse_log.ts";
 import { ProcessKeys } from "../../../src/history/process_keys.ts";
 import type { Run } from "../../../src/history/run.ts";
-import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_folder.ts";
 import { findRuns } from "../../../src/multicast/history/find_runs.ts";
+import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_folder.ts";
 
 /** The texts of files, by name. */
 export type LogTexts = ReadonlyMap<string, string>;

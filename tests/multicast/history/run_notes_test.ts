@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { readRunNotes, type RunNotes } from "../../../src/multicast/history/run_notes.ts";
 import { formatRunFacts, parseRunFacts } from "../../../src/history/run.ts";
+import { readRunNotes, type RunNotes } from "../../../src/multicast/history/run_notes.ts";
 
 const PATH = {
   from: 0,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
-import { ViewSyncGroup } from "../../../src/multicast/protocol/views/view_sync_group.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
+import { ViewSyncGroup } from "../../../src/multicast/protocol/views/view_sync_group.ts";
 import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
 
 const GROUP = 77;

@@ -1,10 +1,5 @@
 import assert from "node:assert/strict";
-import { externalHosts } from "../../../src/net/own_addresses.ts";
-import { pause } from "../../../src/os/pause.ts";
-import { ownIdentity } from "../../../src/os/process_identity.ts";
-import { TcpServer } from "../../../src/net/tcp_server.ts";
 import type { Address } from "../../../src/base/address.ts";
-import { isProvenDead } from "../../../src/multicast/host/death_proof.ts";
 import {
   askManager,
   defaultListenAddress,
@@ -12,12 +7,17 @@ import {
   readList,
 } from "../../../src/manager/host/manager_client.ts";
 import { type ManagerOptions, ManagerServer } from "../../../src/manager/host/manager_server.ts";
+import type { Registrant } from "../../../src/manager/wire/manager_messages.ts";
+import { isProvenDead } from "../../../src/multicast/host/death_proof.ts";
 import {
   type GroupList,
   GroupRegistration,
   type GroupRegistrationOptions,
 } from "../../../src/multicast/host/group_registration.ts";
-import type { Registrant } from "../../../src/manager/wire/manager_messages.ts";
+import { externalHosts } from "../../../src/net/own_addresses.ts";
+import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";

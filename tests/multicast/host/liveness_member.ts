@@ -3,8 +3,8 @@
  * of requests. It closes the first connection, so a second one shows that its identity was read.
  */
 
-import { ownIdentity } from "../../../src/os/process_identity.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { ownIdentity } from "../../../src/os/process_identity.ts";
 
 const say = (asked: number) => Deno.stdout.writeSync(new TextEncoder().encode(`${asked}\n`));
 let count = 0;

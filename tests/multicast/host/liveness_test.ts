@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { LivenessMonitor } from "../../../src/multicast/host/liveness.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
-import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.ts";
+import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { Journal } from "../../../src/history/journal.ts";
 import type { NetworkTrace } from "../../../src/history/network_trace.ts";
+import type { RunFacts } from "../../../src/history/run.ts";
 import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
-import type { RunFacts } from "../../../src/history/run.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const FACTS: RunFacts = {
   processes: 3,

@@ -8,8 +8,8 @@ import {
   roundFolder,
   writeRun,
 } from "../../../src/multicast/host/run_folder.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Writes a run of so many processes, which all deliver `messages` messages. */
 async function write(dir: string, processes: number, messages = 2): Promise<string> {
@@ -163,8 +163,10 @@ ioTest("wherever a process is killed while it replaces a run, one of both is who
   assert.match(outcomes, /^3{4,}2{4,}\.$/, "the old one first, then the new one");
 });
 
-/** Has every change of a file fail after so many, as if the process were gone; it leaves half of what
- * it was writing. Returns whether the work was done before. */
+/**
+ * Has every change of a file fail after so many, as if the process were gone; it leaves half of what
+ * it was writing. Returns whether the work was done before.
+ */
 async function killedAfter(actions: number, work: () => Promise<unknown>): Promise<boolean> {
   const real = { ...Deno };
   const names = ["mkdir", "remove", "rename", "writeTextFile", "open"] as const;

@@ -4,9 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { Frame, FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
+import { Frame, FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
+import { actionsOf } from "../checkers/script.ts";
 import {
   type Fate,
   faulty,
@@ -15,7 +16,6 @@ import {
   textPayload,
   VirtualGroup,
 } from "./virtual_group.ts";
-import { actionsOf } from "../checkers/script.ts";
 
 /** Every datagram takes ten milliseconds. */
 const CLEAN: Fate = () => [10];

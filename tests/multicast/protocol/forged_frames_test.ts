@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import type { Order, ProcessId } from "../../../src/base/process.ts";
 import {
   FrameFlag,
   MAX_SEQ,
@@ -13,7 +14,6 @@ import {
 } from "../../../src/multicast/protocol/frame.ts";
 import { GroupProcess } from "../../../src/multicast/protocol/group_process.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
-import type { Order, ProcessId } from "../../../src/base/process.ts";
 import {
   bestEffortFrame,
   dataFrame,

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { Frame, FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import { ORDERS, type ProcessId } from "../../../src/base/process.ts";
 import { Random } from "../../../src/base/random.ts";
+import { Frame, FrameKind } from "../../../src/multicast/protocol/frame.ts";
+import { effort } from "../../effort.ts";
 import {
   deliveries,
   type Fate,
@@ -15,7 +16,6 @@ import {
   VirtualGroup,
   type VirtualMember,
 } from "./virtual_group.ts";
-import { effort } from "../../effort.ts";
 
 /** Takes several datagrams. */
 const LARGE = Uint8Array.from({ length: 5000 }, (_, i) => i / 7);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import { Frame, FrameFlag, FrameKind } from "../../../src/multicast/protocol/frame.ts";
 import { Handshake } from "../../../src/multicast/protocol/handshake.ts";
-import type { Millis, ProcessId } from "../../../src/base/process.ts";
 
 /** A hello in flight. */
 interface Hello {

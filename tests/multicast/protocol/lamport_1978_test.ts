@@ -5,19 +5,17 @@
  * of the ACM 21(7), July 1978. Each test names the paper's section and rule. The paper's mutual
  * exclusion algorithm is ordered multicast: a request is a multicast, "granted" is "delivered", and
  * nothing is ever released, since a delivery takes no time.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
-import { FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
-import { HoldbackQueue } from "../../../src/multicast/protocol/ordering/holdback_queue.ts";
-import { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
-import { LamportClock } from "../../../src/multicast/protocol/ordering/logical_clocks.ts";
-import { LamportOrdering } from "../../../src/multicast/protocol/ordering/lamport.ts";
-import type { SegmentSink } from "../../../src/multicast/protocol/ordering/ordering.ts";
 import type { ProcessId } from "../../../src/base/process.ts";
 import { Random } from "../../../src/base/random.ts";
+import { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
+import { FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
+import { HoldbackQueue } from "../../../src/multicast/protocol/ordering/holdback_queue.ts";
+import { LamportOrdering } from "../../../src/multicast/protocol/ordering/lamport.ts";
+import { LamportClock } from "../../../src/multicast/protocol/ordering/logical_clocks.ts";
+import type { SegmentSink } from "../../../src/multicast/protocol/ordering/ordering.ts";
 import { ReliableMulticast } from "../../../src/multicast/protocol/transport/reliable_multicast.ts";
 import { SpaceTime, type SpaceTimeEvent } from "./space_time.ts";
 import { deliveries, faulty, peek, readyGroup, runLoad, VirtualGroup } from "./virtual_group.ts";
@@ -448,8 +446,10 @@ Deno.test("State machines: the failure of a single process halts the system", ()
 
 // --- Anomalous Behavior
 
-/** 0 is ahead in logical time, by what it has received of 2, and multicasts A. A person calls another
- * one, who multicasts B at 1, where nothing of 2 has arrived. */
+/**
+ * 0 is ahead in logical time, by what it has received of 2, and multicasts A. A person calls another
+ * one, who multicasts B at 1, where nothing of 2 has arrived.
+ */
 function telephoneCall(hear: (group: VirtualGroup) => void): string[] {
   const group = readyGroup({ size: 3, fate: (from, to) => [from === 2 && to === 1 ? 400 : 50] });
   for (let i = 0; i < 5; i++) multicast(group, 2, "earlier");

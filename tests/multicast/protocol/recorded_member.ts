@@ -1,13 +1,16 @@
 /**
  * One process of a group in virtual time: the real protocol and the real codec, with a journal of what
  * it does.
- *
- * @module
  */
 
 import { Buffer } from "node:buffer";
-import { Journal } from "../../../src/history/journal.ts";
 import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
+import { Journal } from "../../../src/history/journal.ts";
+import {
+  Frame,
+  type GroupOutbox,
+  highestSegmentKind,
+} from "../../../src/multicast/protocol/frame.ts";
 import {
   type GroupOptions,
   type GroupParts,
@@ -15,11 +18,6 @@ import {
 } from "../../../src/multicast/protocol/group_process.ts";
 import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";
-import {
-  Frame,
-  type GroupOutbox,
-  highestSegmentKind,
-} from "../../../src/multicast/protocol/frame.ts";
 
 /** What all processes of a run have in common. */
 export interface GroupSettings {

@@ -1,12 +1,10 @@
 /**
  * The events of a run and "happened before", worked out the slow way: straight from the definition
  * (Lamport 1978, section "The Partial Ordering"), without any clock.
- *
- * @module
  */
 
-import type { Journal } from "../../../src/history/journal.ts";
 import type { ProcessId } from "../../../src/base/process.ts";
+import type { Journal } from "../../../src/history/journal.ts";
 import { actionsOf } from "../checkers/script.ts";
 
 /** The sending or the receipt of a message. */

@@ -4,10 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import type { Run } from "../../../src/history/run.ts";
 import { DueQueue } from "../../../src/base/due_queue.ts";
 import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
 import { Random } from "../../../src/base/random.ts";
+import type { Run } from "../../../src/history/run.ts";
 import { checkRun, promised } from "../../../src/multicast/checkers/check_run.ts";
 import { Frame } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
@@ -157,8 +157,10 @@ export interface Load {
   payload?: (sender: ProcessId, seq: number) => Uint8Array;
 }
 
-/** Lets the processes multicast and stop, until all of them are complete. Returns whether they come
- * to that within `limitMs` of virtual time. */
+/**
+ * Lets the processes multicast and stop, until all of them are complete. Returns whether they come
+ * to that within `limitMs` of virtual time.
+ */
 export function runLoad(group: VirtualGroup, load: Load, limitMs: Millis = 600_000): boolean {
   const { messages, intervalMs: [min, max] = [0, 10], seed = 1, payload = textPayload } = load;
   const random = new Random([seed, 99]);
@@ -208,8 +210,10 @@ export function readyGroup(options: VirtualGroupOptions): VirtualGroup {
   return group;
 }
 
-/** Runs a load to its end, in a new group unless there is one, and checks everything that the order
- * promises. */
+/**
+ * Runs a load to its end, in a new group unless there is one, and checks everything that the order
+ * promises.
+ */
 export function runAndJudge(
   options: VirtualGroup | VirtualGroupOptions,
   load: Load,

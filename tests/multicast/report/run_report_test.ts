@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { RunPath } from "../../../src/base/path_state.ts";
-import type { ReportedProperty, RunEvent } from "../../../src/report/run_event.ts";
 import { summarizeRuns } from "../../../src/multicast/report/run_summary.ts";
+import type { ReportedProperty, RunEvent } from "../../../src/report/run_event.ts";
 import { formatRuns } from "../../../src/report/run_table.ts";
 
 const PLAIN = { bold: same, dim: same, red: same, green: same };

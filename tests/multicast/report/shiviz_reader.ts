@@ -1,8 +1,4 @@
-/**
- * Reads what was written for ShiViz, and refuses what ShiViz refuses.
- *
- * @module
- */
+/** Reads what was written for ShiViz, and refuses what ShiViz refuses. */
 
 import assert from "node:assert/strict";
 

@@ -1,8 +1,4 @@
-/**
- * Reads the words of a scenario's commands.
- *
- * @module
- */
+/** Reads the words of a scenario's commands. */
 
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
 import type { Member } from "./member.ts";
@@ -13,9 +9,11 @@ export function splitWords(command: string): string[] {
   return command.match(/"[^"]*"|\S+/g) ?? [];
 }
 
-/** The number that `word` is.
+/**
+ * The number that `word` is.
  *
- * @throws {SyntaxError} It is none from `min` to `max`. */
+ * @throws {SyntaxError} It is none from `min` to `max`.
+ */
 export function wholeNumber(word: string | undefined, min: number, max: number): number {
   const value = Number(word);
   if (word === undefined || !/^\d+$/.test(word) || value < min || value > max) {

@@ -252,10 +252,12 @@ const FIELDS: Readonly<Record<string, (frame: Frame, value: string) => void>> = 
     frame.acks.set(value.split(",").map((ack) => wholeNumber(ack, 0, 2 ** 32))),
 };
 
-/** The bytes of `datagram` with some fields changed, such as `clock=7` or `has=1,0,0`.
+/**
+ * The bytes of `datagram` with some fields changed, such as `clock=7` or `has=1,0,0`.
  *
  * @throws {SyntaxError} There is no such field.
- * @throws {TypeError} It is no datagram of this run with data in it. */
+ * @throws {TypeError} It is no datagram of this run with data in it.
+ */
 export function forge(
   { bytes, to }: Datagram,
   changes: readonly string[],

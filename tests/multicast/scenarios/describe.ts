@@ -1,10 +1,10 @@
 /** Formats datagrams, messages and verdicts for transcripts. */
 
-import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { type Outcome, PROPERTIES } from "../../../src/multicast/checkers/verdict.ts";
+import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
 import { Journal } from "../../../src/history/journal.ts";
 import type { Run } from "../../../src/history/run.ts";
-import { actionsOf } from "../checkers/script.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { type Outcome, PROPERTIES } from "../../../src/multicast/checkers/verdict.ts";
 import {
   Frame,
   FrameFlag,
@@ -12,9 +12,9 @@ import {
   highestSegmentKind,
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
-import { positionsOf } from "../protocol/ordering/lone_process.ts";
-import type { Millis, Order, ProcessId } from "../../../src/base/process.ts";
 import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
+import { actionsOf } from "../checkers/script.ts";
+import { positionsOf } from "../protocol/ordering/lone_process.ts";
 import type { GroupSettings } from "../protocol/recorded_member.ts";
 
 /** A payload is shown as text up to this length, and by its length beyond. */
@@ -132,8 +132,10 @@ function label(outcome: Outcome): string {
   return outcome === "holds" ? "hold" : outcome;
 }
 
-/** The journals as a program would have them that sorts its log before it shows it: each process's
- * deliveries by message number and sender. */
+/**
+ * The journals as a program would have them that sorts its log before it shows it: each process's
+ * deliveries by message number and sender.
+ */
 export function sortedAtEnd(run: Run): Run {
   const journals = new Map([...run.journals].map(([p, journal]) => [p, sortDeliveries(journal)]));
   return { ...run, journals };

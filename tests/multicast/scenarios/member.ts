@@ -1,8 +1,8 @@
 /** One process of a scenario, which logs its actions. */
 
 import type { ProcessId } from "../../../src/base/process.ts";
-import { GROUP_PARTS } from "../../../src/multicast/protocol/group_process.ts";
 import type { AckMatrix } from "../../../src/multicast/protocol/ack_matrix.ts";
+import { GROUP_PARTS } from "../../../src/multicast/protocol/group_process.ts";
 import type { Ordering } from "../../../src/multicast/protocol/ordering/ordering.ts";
 import { type GroupSettings, RecordedMember } from "../protocol/recorded_member.ts";
 import { describePayload } from "./describe.ts";

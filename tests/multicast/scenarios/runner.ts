@@ -17,9 +17,9 @@
 
 import { diff } from "node:util";
 import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/check_run.ts";
-import type { World } from "./world.ts";
 import { Interpreter } from "./commands.ts";
 import { type Block, formatTranscript, parseTranscript } from "./transcript.ts";
+import type { World } from "./world.ts";
 
 /** A scenario as it went. */
 export interface Played {
@@ -78,8 +78,10 @@ function assertPromises(name: string, line: number, world: World | null): void {
   throw new Error(`${name}:${line}: ${broken.property} was violated: ${broken.witness!.sentence}`);
 }
 
-/** The lines of both, `-` before those that only `expected` has and `+` before those that only
- * `actual` has; empty if they are the same. */
+/**
+ * The lines of both, `-` before those that only `expected` has and `+` before those that only
+ * `actual` has; empty if they are the same.
+ */
 function diffLines(expected: readonly string[], actual: readonly string[]): string {
   const lines = diff(expected, actual);
   if (lines.every(([side]) => side === 0)) return "";

@@ -6,8 +6,8 @@
  */
 
 import assert from "node:assert/strict";
-import { play } from "./runner.ts";
 import { ioTest, optionalEnv } from "../../permissions.ts";
+import { play } from "./runner.ts";
 
 const FOLDER = new URL("./", import.meta.url);
 const UPDATE = Deno.args.includes("--update") || optionalEnv("MPCOMM_UPDATE") === "1";

@@ -5,11 +5,11 @@
  * `tick` and `run`.
  */
 
-import type { Run } from "../../../src/history/run.ts";
 import { assert } from "../../../src/base/assert.ts";
 import type { Millis, ProcessId } from "../../../src/base/process.ts";
-import { describeDatagram } from "./describe.ts";
+import type { Run } from "../../../src/history/run.ts";
 import type { GroupSettings, MemberWorld } from "../protocol/recorded_member.ts";
+import { describeDatagram } from "./describe.ts";
 import { Member } from "./member.ts";
 
 /** How long a datagram takes while `run` lets them all arrive. */
@@ -155,8 +155,10 @@ export class World implements MemberWorld {
     this.now = end;
   }
 
-  /** Time passes, and every datagram that is not held takes {@linkcode DELAY_MS}. Ends when `done`,
-   * after `spanMs`, or when nothing is left to happen. */
+  /**
+   * Time passes, and every datagram that is not held takes {@linkcode DELAY_MS}. Ends when `done`,
+   * after `spanMs`, or when nothing is left to happen.
+   */
   flow(spanMs: Millis, done: () => boolean = () => false): void {
     const end = this.now + spanMs;
     const next = this.#pass(end, ({ sentAt }) => sentAt + DELAY_MS, done);

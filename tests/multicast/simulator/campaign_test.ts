@@ -4,17 +4,17 @@
  */
 
 import assert from "node:assert/strict";
+import { type Order, ORDERS } from "../../../src/base/process.ts";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
 import { PROPERTIES, type Property } from "../../../src/multicast/checkers/verdict.ts";
 import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
-import { type Order, ORDERS } from "../../../src/base/process.ts";
+import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import {
   addFaultCounts,
   type FaultCounts,
   noFaultCounts,
 } from "../../../src/simulation/simulator/faults.ts";
-import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
-import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 

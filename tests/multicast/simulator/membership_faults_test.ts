@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
+import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type {
   OrderSimulationOptions,
   OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
-import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { CALM } from "./runs.ts";
 

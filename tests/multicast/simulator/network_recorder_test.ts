@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { type Millis, type Order, ORDERS } from "../../../src/base/process.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { type Flight, FLIGHT_FATES } from "../../../src/history/network_trace.ts";
 import {
   Frame,
@@ -6,18 +8,11 @@ import {
   POSITION_BYTES,
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
-import { type Millis, type Order, ORDERS } from "../../../src/base/process.ts";
-import { type FaultCounts, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
-import type { Fault } from "../../../src/simulation/simulator/fault_schedule.ts";
-import type {
-  CopyOutcome,
-  SentDatagram,
-  TransmitOutcome,
-} from "../../../src/simulation/simulator/simulated_network.ts";
 import {
   type GroupObserver,
   NetworkRecorder,
 } from "../../../src/multicast/simulator/network_recorder.ts";
+import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
   DEFAULT_CHANGES,
   NO_CHANGES,
@@ -25,11 +20,16 @@ import {
   type OrderSimulationResult,
   withoutLimits,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
-import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
-import { SIMULATED_RUN } from "../../../src/multicast/simulator/simulated_process.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { SIMULATED_RUN } from "../../../src/multicast/simulator/simulated_process.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
-import { decodeValue } from "../../../src/codec/msgpack.ts";
+import type { Fault } from "../../../src/simulation/simulator/fault_schedule.ts";
+import { type FaultCounts, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
+import type {
+  CopyOutcome,
+  SentDatagram,
+  TransmitOutcome,
+} from "../../../src/simulation/simulator/simulated_network.ts";
 import { withOverrides } from "../../../src/simulation/simulator/with_overrides.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { CALM, comparableResult } from "./runs.ts";

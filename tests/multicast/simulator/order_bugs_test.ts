@@ -6,14 +6,14 @@
 import assert from "node:assert/strict";
 import { promised } from "../../../src/multicast/checkers/check_run.ts";
 import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
-import { type Bug, ORDER_BUGS, withParts } from "../../../src/multicast/simulator/order_bugs.ts";
 import { SortAtEndOrdering } from "../../../src/multicast/simulator/buggy_orderings.ts";
+import { type Bug, ORDER_BUGS, withParts } from "../../../src/multicast/simulator/order_bugs.ts";
+import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import {
   type MembershipChanges,
   NO_CHANGES,
   type OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
-import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";

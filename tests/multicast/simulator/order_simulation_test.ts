@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
-import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
+import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
+import {
+  OrderSimulation,
+  simulateOrder,
+} from "../../../src/multicast/simulator/order_simulation.ts";
 import {
   DEFAULT_CHANGES,
   type OrderSimulationOptions,
   type OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
-import {
-  OrderSimulation,
-  simulateOrder,
-} from "../../../src/multicast/simulator/order_simulation.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { findViolations } from "../../../src/multicast/cli/check_simulation.ts";
+import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
+import { effort } from "../../effort.ts";
 import { actionsOf } from "../checkers/script.ts";
 import { CALM, comparableResult } from "./runs.ts";
-import { effort } from "../../effort.ts";
 
 Deno.test("the same seed gives the same run, and another seed a different one", () => {
   for (const order of ["lamport", "none"] as const) {

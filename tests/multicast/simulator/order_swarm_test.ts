@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/base/process.ts";
-import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 import { GROUP_LIMITS } from "../../../src/multicast/protocol/limits.ts";
 import { AIMS } from "../../../src/multicast/simulator/aims.ts";
 import type { OrderSimulationOptions } from "../../../src/multicast/simulator/order_simulation_options.ts";
-import { findTrack } from "../../../src/multicast/simulator/order_tracks.ts";
 import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { findTrack } from "../../../src/multicast/simulator/order_tracks.ts";
+import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 
 const RUNS = Array.from({ length: 2000 }, (_, seed) => drawOrderRun(seed, "lamport"));
 

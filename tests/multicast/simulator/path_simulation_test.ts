@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_measures.ts";
 import { FlowMeter } from "../../../src/multicast/simulator/flow_meter.ts";
+import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_measures.ts";
 import {
   CROSS_TRAFFIC_KINDS,
   type PathOptions,
   PLAIN_PATH,
 } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
+import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 import { ReceiveBuffer } from "../../../src/multicast/simulator/receive_buffer.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
-import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
 
 /** A path of 10 Mbit/s. */
 const PATH: PathOptions = {

@@ -1,10 +1,10 @@
 /** Helpers for the tests of the order simulator. */
 
-import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import type {
   OrderSimulationOptions,
   OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
+import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 
 /** A run without faults. */
 export const CALM: OrderSimulationOptions = {

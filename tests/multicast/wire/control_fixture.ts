@@ -1,8 +1,4 @@
-/**
- * What the comparison server and a peer say to each other, for tests.
- *
- * @module
- */
+/** What the comparison server and a peer say to each other, for tests. */
 
 import type {
   ControlReply,

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
+import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
 import { MAX_GROUP_SIZE } from "../../../src/multicast/protocol/frame.ts";
 import {
   decodeControlReply,
   decodeControlRequest,
   MAX_LOG_EVENTS,
 } from "../../../src/multicast/wire/control_messages.ts";
-import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
-import { assertWrong, travel } from "./messages.ts";
 import {
   digest,
   end,
@@ -18,6 +17,7 @@ import {
   sender,
   start,
 } from "./control_fixture.ts";
+import { assertWrong, travel } from "./messages.ts";
 
 Deno.test("every request and every reply survives a round trip", () => {
   for (const request of requests) assert.deepEqual(decodeControlRequest(travel(request)), request);

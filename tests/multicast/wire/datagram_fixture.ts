@@ -1,11 +1,10 @@
 /**
  * Datagrams for tests: written by the writer, or made from the array that docs/PROTOCOL.md
  * describes.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
+import type { ProcessId } from "../../../src/base/process.ts";
 import {
   Frame,
   FrameKind,
@@ -17,7 +16,6 @@ import {
   SegmentKind,
 } from "../../../src/multicast/protocol/frame.ts";
 import { positionCount, processAt } from "../../../src/multicast/protocol/positions.ts";
-import type { ProcessId } from "../../../src/base/process.ts";
 import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import { Float, type Value } from "../../codec/any_msgpack.ts";

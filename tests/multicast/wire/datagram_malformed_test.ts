@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { ORDERS } from "../../../src/base/process.ts";
 import {
   highestSegmentKind,
   MAX_FRAGMENTS,
@@ -8,8 +9,8 @@ import {
   MAX_TIME,
 } from "../../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
-import { ORDERS } from "../../../src/base/process.ts";
 import { Float, Raw, type Value, writeMsgpack } from "../../codec/any_msgpack.ts";
+import { effort } from "../../effort.ts";
 import {
   bestEffortFrame,
   dataFrame,
@@ -21,7 +22,6 @@ import {
   stopPayload,
   text,
 } from "./datagram_fixture.ts";
-import { effort } from "../../effort.ts";
 
 const HELLO = documentedArray(helloFrame(12.5, 3.25, 3));
 const BEST_EFFORT = documentedArray(bestEffortFrame(300, text("loose"), 1, 3));

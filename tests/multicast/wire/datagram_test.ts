@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
+import { MAX_DATAGRAM_BYTES } from "../../../src/codec/tuples.ts";
 import {
   Frame,
   FrameKind,
@@ -14,7 +16,6 @@ import {
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";
-import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { type Value, widest, writeMsgpack } from "../../codec/any_msgpack.ts";
 import {
   bestEffortFrame,
@@ -30,7 +31,6 @@ import {
   stopPayload,
   text,
 } from "./datagram_fixture.ts";
-import { MAX_DATAGRAM_BYTES } from "../../../src/codec/tuples.ts";
 
 /** A reader for an order that has order segments. */
 const ORDERED = { highestKind: SegmentKind.order };

@@ -1,8 +1,4 @@
-/**
- * What tests do with messages of any protocol.
- *
- * @module
- */
+/** What tests do with messages of any protocol. */
 
 import assert from "node:assert/strict";
 import { encodeFrame } from "../../../src/codec/framing.ts";

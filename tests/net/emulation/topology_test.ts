@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
-import { createTopology, knownRegion, regionOf } from "../../../src/net/emulation/topology.ts";
 import { AWS_2020, LAN } from "../../../src/net/emulation/topologies.ts";
+import { createTopology, knownRegion, regionOf } from "../../../src/net/emulation/topology.ts";
 
 /** Perfect links between all of the regions. */
 function connected(name: string, ...regions: string[]) {

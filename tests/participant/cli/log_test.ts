@@ -3,10 +3,10 @@ import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import { RunningProcess } from "../../cli/processes.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
+import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { formatMessageLine } from "../host/message_line.ts";
-import { PersistentGroup } from "../../persistent/cli/persistent_group.ts";
-import { ioTest } from "../../permissions.ts";
 
 const HEAD = "# store s after 0 for a\n";
 const TIME = "2026-11-21T12:34:03.475Z";

@@ -4,13 +4,13 @@
  */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../free_ports.ts";
 import { ask } from "../../cli/nodes.ts";
 import type { Program } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** The reasons of the warnings so far. */
 function warnings(participant: Program): unknown[] {

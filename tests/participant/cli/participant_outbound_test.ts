@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { assertRefused } from "../../cli/processes.ts";
 import { ask } from "../../cli/nodes.ts";
+import { assertRefused } from "../../cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";

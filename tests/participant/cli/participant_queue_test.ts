@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import { formatAddress } from "../../../src/base/address.ts";
 import { ask, Programs } from "../../cli/nodes.ts";
 import { runHere } from "../../cli/run_here.ts";
-import { FakeCoordinator, ok } from "../host/fake_coordinator.ts";
-import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { FakeCoordinator, ok } from "../host/fake_coordinator.ts";
 
 ioTest(
   "what is sent offline goes out in order after reconnect, before anything later",

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { ParticipantOutput } from "../../../src/participant/cli/participant_output.ts";
 import {
   ParticipantSession,
   type SessionHost,
   splitCommands,
 } from "../../../src/participant/cli/participant_session.ts";
-import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 

@@ -1,14 +1,10 @@
-/**
- * A participant on a real terminal.
- *
- * @module
- */
+/** A participant on a real terminal. */
 
 import assert from "node:assert/strict";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../cli/on_terminal.ts";
-import { got, PersistentGroup } from "../../persistent/cli/persistent_group.ts";
 import { RunningProcess } from "../../cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup } from "../../persistent/cli/persistent_group.ts";
 
 const person = new Onlooker(PORTS);
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { ManagerServer } from "../../../src/manager/host/manager_server.ts";
-import { freePort } from "../../free_ports.ts";
-import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { USE_EXEC } from "../../../src/participant/cli/participant_args.ts";
+import { ask } from "../../cli/nodes.ts";
 import { assertRefused, type Program, runToEnd } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { ask } from "../../cli/nodes.ts";
-import { USE_EXEC } from "../../../src/participant/cli/participant_args.ts";
+import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** The messages in a log: number, sender and text. */
 function logged(group: PersistentGroup, id: string): [number, string, string][] {

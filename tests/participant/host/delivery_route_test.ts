@@ -4,19 +4,19 @@ import assert from "node:assert/strict";
 import { copyFile } from "node:fs/promises";
 import type { Address } from "../../../src/base/address.ts";
 import { CoordinatorHost } from "../../../src/coordinator/host/coordinator_host.ts";
+import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import {
   type ParticipantEvent,
   ParticipantHost,
   type ParticipantHostOptions,
 } from "../../../src/participant/host/participant_host.ts";
-import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import { isOutbound } from "../../../src/persistent/protocol/outbound_address.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
+import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { FakeCoordinator, ok } from "./fake_coordinator.ts";
-import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 
 function unusedAddress(): Address {
   return { host: "127.0.0.1", port: freePort() };

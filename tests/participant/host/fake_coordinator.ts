@@ -1,8 +1,8 @@
 /** A fake coordinator with scripted replies. */
 
 import type { Address } from "../../../src/base/address.ts";
-import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
+import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import {
   type CoordinatorRequest,

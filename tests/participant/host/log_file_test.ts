@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { ParticipantLog } from "../../../src/participant/host/participant_log.ts";
 import type { Message } from "../../../src/persistent/protocol/messages.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const STORE = "store-5";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { listParts, type Rotation } from "../../../src/participant/host/log_rotation.ts";
 import { readLog } from "../../../src/participant/host/log_reader.ts";
+import { listParts, type Rotation } from "../../../src/participant/host/log_rotation.ts";
 import { ParticipantLog } from "../../../src/participant/host/participant_log.ts";
 import { failFolderSyncs } from "../../failing_disk.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Logs this many more messages, each in a separate write. Returns the warnings. */
 async function logMore(path: string, count: number, rotation?: Rotation): Promise<string[]> {

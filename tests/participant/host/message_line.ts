@@ -1,8 +1,4 @@
-/**
- * The line that a message is in a participant's log.
- *
- * @module
- */
+/** The line that a message is in a participant's log. */
 
 import { LineBuffer } from "../../../src/os/line_buffer.ts";
 import { MessageLineWriter } from "../../../src/participant/host/participant_log_line.ts";

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
+import type { Address } from "../../../src/base/address.ts";
+import { ownIdentity } from "../../../src/os/process_identity.ts";
 import {
   type ParticipantEvent,
   ParticipantHost,
   type ParticipantHostOptions,
 } from "../../../src/participant/host/participant_host.ts";
-import { ownIdentity } from "../../../src/os/process_identity.ts";
-import type { Address } from "../../../src/base/address.ts";
 import { freePort } from "../../free_ports.ts";
+import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
-import { ioTest } from "../../permissions.ts";
 
 /** A participant, and a coordinator that the test controls. */
 class Stage implements AsyncDisposable {

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { LineBuffer } from "../../../src/os/line_buffer.ts";
+import { formatMarkerLine, parseMarkerLine } from "../../../src/participant/host/log_markers.ts";
 import { ParticipantLog } from "../../../src/participant/host/participant_log.ts";
 import {
   formatPayload,
   MessageLineWriter,
   parsePayload,
 } from "../../../src/participant/host/participant_log_line.ts";
-import { formatMarkerLine, parseMarkerLine } from "../../../src/participant/host/log_markers.ts";
-import { formatMessageLine } from "./message_line.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { MAX_EPOCH_ID, MAX_EPOCHS } from "../../../src/persistent/protocol/store_history.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { formatMessageLine } from "./message_line.ts";
 
 const STORE = "store-1";
 

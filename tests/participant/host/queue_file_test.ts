@@ -6,8 +6,8 @@ import {
   QUEUE_MESSAGES_MAX,
 } from "../../../src/persistent/protocol/participant_queue.ts";
 import { failFolderSyncs } from "../../failing_disk.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const TITLE = "# mpcomm queue 1 for a\n";
 const bytesOf = (text: string) => new TextEncoder().encode(text);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { addressOf, Group, plain } from "../../compare/cli/group.ts";
-import { DatagramTap } from "../../compare/cli/datagram_tap.ts";
-import { assertRefused, type Ending, RunningProcess } from "../../cli/processes.ts";
 import { hasTerminal, ON_TERMINAL } from "../../cli/on_terminal.ts";
+import { assertRefused, type Ending, RunningProcess } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { runHere } from "../../cli/run_here.ts";
+import { DatagramTap } from "../../compare/cli/datagram_tap.ts";
+import { addressOf, Group, plain } from "../../compare/cli/group.ts";
 import { ioTest } from "../../permissions.ts";
 
 const FAST = ["--interval", "1-3ms"];
@@ -65,8 +65,10 @@ ioTest("a peer keeps its own log, one run behind the other", () =>
     assert.equal(first.match(/"event":"deliver"/g)?.length, 20);
   }));
 
-/** A log without its views. A process notes the first one before it can know that there will be no
- * other; then the comparison server leaves it out. */
+/**
+ * A log without its views. A process notes the first one before it can know that there will be no
+ * other; then the comparison server leaves it out.
+ */
 function withoutViews(log: string): string {
   return log.replaceAll(/^\{"event":"view".*\n/gm, "");
 }

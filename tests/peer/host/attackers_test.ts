@@ -1,12 +1,12 @@
 /** Attackers flood the ports of a group, in bounded loops, while the group keeps working. */
 
 import assert from "node:assert/strict";
-import { Authenticator } from "../../../src/net/authenticator.ts";
-import { sealWith } from "../../../src/net/sealed_stream.ts";
 import { NO_PLAN } from "../../../src/base/fault_plan.ts";
 import { Comparison } from "../../../src/compare/host/comparison.ts";
-import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import type { Member } from "../../../src/manager/wire/manager_messages.ts";
+import { Authenticator } from "../../../src/net/authenticator.ts";
+import { sealWith } from "../../../src/net/sealed_stream.ts";
+import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ioTest } from "../../permissions.ts";
 
 const SPEC = {

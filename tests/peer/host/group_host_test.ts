@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { type DatagramHandler, DatagramSocket } from "../../../src/net/datagram_socket.ts";
+import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
+import { type DatagramHandler, DatagramSocket } from "../../../src/net/datagram_socket.ts";
 import { sealWith } from "../../../src/net/sealed_stream.ts";
 import { GroupHost } from "../../../src/peer/host/group_host.ts";
 import { Payloads } from "../../../src/peer/host/payload.ts";
-import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { NaiveClient } from "../../docs/naive_client.ts";
 import { NaiveSeal } from "../../docs/naive_seal.ts";
 import { News } from "../../news.ts";
@@ -37,8 +37,10 @@ class Node implements DatagramHandler {
   }
 }
 
-/** Runs a client that was written from docs/PROTOCOL.md before groups could outlive their members, as the
- * last of them. */
+/**
+ * Runs a client that was written from docs/PROTOCOL.md before groups could outlive their members, as the
+ * last of them.
+ */
 function startClient(
   socket: Socket,
   members: readonly Member[],

@@ -3,8 +3,8 @@ import { Journal } from "../../../src/history/journal.ts";
 import { formatJournal } from "../../../src/history/json_lines.ts";
 import { JournalFile } from "../../../src/peer/host/journal_file.ts";
 import { untilFile } from "../../file_text.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const START = { run: 0xabc, order: "fifo", process: 1, size: 2, name: "b" } as const;
 const FIRST_LINE =

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
 import fc from "fast-check";
+import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
+import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { Journal } from "../../../src/history/journal.ts";
 import {
   decodeControlReply,
@@ -8,8 +10,6 @@ import {
   MAX_LOG_EVENTS,
   type ViewInstalled,
 } from "../../../src/multicast/wire/control_messages.ts";
-import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
-import { decodeValue } from "../../../src/codec/msgpack.ts";
 import {
   appendChunk,
   appendView,

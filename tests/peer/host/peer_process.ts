@@ -1,7 +1,5 @@
 /**
  * A process of a group without a manager. Its arguments are its ports; it says when it is ready.
- *
- * @module
  */
 
 import { PeerHost } from "../../../src/peer/host/peer_host.ts";

@@ -1,14 +1,7 @@
-/**
- * Groups of real processes, each of which can be killed, stopped and started again.
- *
- * @module
- */
+/** Groups of real processes, each of which can be killed, stopped and started again. */
 
 import assert from "node:assert/strict";
 import { DELIVER, Journal } from "../../../src/history/journal.ts";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
-import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
-import { appendChunk, appendView } from "../../../src/peer/host/journal_transfer.ts";
 import {
   type ControlRequest,
   decodeControlReply,
@@ -18,6 +11,9 @@ import {
   type RunMember,
   type Start,
 } from "../../../src/multicast/wire/control_messages.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
+import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
+import { appendChunk, appendView } from "../../../src/peer/host/journal_transfer.ts";
 import { freePorts } from "../../free_ports.ts";
 import { News } from "../../news.ts";
 

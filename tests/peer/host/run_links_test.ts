@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Random } from "../../../src/base/random.ts";
 import { LinkModel } from "../../../src/net/emulation/link_model.ts";
 import {
   leastDelayMs,
@@ -6,14 +7,13 @@ import {
   parseLinkSpec,
   PERFECT_LINK,
 } from "../../../src/net/emulation/link_spec.ts";
+import { createTopology } from "../../../src/net/emulation/topology.ts";
 import {
   buildLinks,
   type LinkSource,
   minDelays,
   ownRegion,
 } from "../../../src/peer/host/run_links.ts";
-import { createTopology } from "../../../src/net/emulation/topology.ts";
-import { Random } from "../../../src/base/random.ts";
 
 const topology = createTopology("t", [
   { from: "eu", to: "us", spec: { ...PERFECT_LINK, delayMs: 40, jitterMs: 5 } },

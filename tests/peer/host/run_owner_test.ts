@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
-import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { NO_PLAN } from "../../../src/base/fault_plan.ts";
 import { Comparison } from "../../../src/compare/host/comparison.ts";
-import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import type { ControlReply } from "../../../src/multicast/wire/control_messages.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
+import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
+import { PeerHost } from "../../../src/peer/host/peer_host.ts";
 import { ACCEPTED, END, FakePeer } from "../../compare/host/fake_peer.ts";
 import { ioTest } from "../../permissions.ts";
 

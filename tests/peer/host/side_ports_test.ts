@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datagram.ts";
 import { DatagramSocket } from "../../../src/net/datagram_socket.ts";
 import { MemberLinks } from "../../../src/peer/host/member_links.ts";
 import { SidePorts } from "../../../src/peer/host/side_ports.ts";
-import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datagram.ts";
 import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 

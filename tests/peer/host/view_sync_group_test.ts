@@ -1,12 +1,8 @@
-/**
- * Groups of real processes that outlive their members.
- *
- * @module
- */
+/** Groups of real processes that outlive their members. */
 
 import assert from "node:assert/strict";
-import { PeerGroup, type PeerProcess } from "./peer_processes.ts";
 import { ioTest } from "../../permissions.ts";
+import { PeerGroup, type PeerProcess } from "./peer_processes.ts";
 
 /** Whether all of these know that exactly these are in the group. */
 function isView(peers: readonly PeerProcess[], ...members: readonly number[]): boolean {

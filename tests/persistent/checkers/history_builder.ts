@@ -1,8 +1,4 @@
-/**
- * Histories of a persistent multicast, for the tests of its checkers.
- *
- * @module
- */
+/** Histories of a persistent multicast, for the tests of its checkers. */
 
 import { checkPersistent } from "../../../src/persistent/checkers/check_persistent.ts";
 import type { PersistentViolation } from "../../../src/persistent/checkers/verdict.ts";

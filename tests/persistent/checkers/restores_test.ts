@@ -1,6 +1,4 @@
-/**
- * The checkers of persistent multicast on histories with late requests, restores and deletions.
- */
+/** The checkers of persistent multicast on histories with late requests, restores and deletions. */
 
 import assert from "node:assert/strict";
 import type {

@@ -18,8 +18,10 @@ const LAPTOP = "198.19.0.2";
 /** What the router does with packets from outside that belong to no connection. */
 type Verdict = "drop" | "reject with tcp reset";
 
-/** Moves the laptop to a private network behind the router. The cloud's route to that network leads to the
- * router, so that its packets meet the verdict. */
+/**
+ * Moves the laptop to a private network behind the router. The cloud's route to that network leads to the
+ * router, so that its packets meet the verdict.
+ */
 async function putBehindNat(network: NamedMachines, verdict: Verdict): Promise<void> {
   const [cloud, router, laptop] = network.all;
   const shell = (machine: Machine, ...lines: string[]) =>

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
-import { PersistentGroup, runCommands } from "./persistent_group.ts";
-import { Receiver } from "../host/receiver.ts";
 import { ioTest } from "../../permissions.ts";
+import { Receiver } from "../host/receiver.ts";
+import { PersistentGroup, runCommands } from "./persistent_group.ts";
 
 // bench/persistent_crowd.ts measures the speed.
 ioTest("of 50 participants one is stopped and one dead: all others get everything", async () => {

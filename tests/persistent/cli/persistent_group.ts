@@ -4,17 +4,17 @@
  */
 
 import assert from "node:assert/strict";
-import type { Request } from "../../../src/persistent/protocol/messages.ts";
 import { type Address, formatAddress } from "../../../src/base/address.ts";
-import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import { readSecretFile } from "../../../src/net/secret_file.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import type { Request } from "../../../src/persistent/protocol/messages.ts";
+import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
+import { ask, Programs } from "../../cli/nodes.ts";
+import { type PrintedEvent, type Program, RunningProcess } from "../../cli/processes.ts";
+import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
-import { type PrintedEvent, type Program, RunningProcess } from "../../cli/processes.ts";
-import { ask, Programs } from "../../cli/nodes.ts";
-import { runHere, startHere } from "../../cli/run_here.ts";
 
 /** A line of a participant's log. */
 export interface LoggedMessage {

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
 import { encodeFrame, FrameReader } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
-import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
-import { assertRefused, runToEnd } from "../../cli/processes.ts";
 import { ask } from "../../cli/nodes.ts";
+import { assertRefused, runToEnd } from "../../cli/processes.ts";
 import { joined } from "../../codec/hex.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 
 ioTest("hostile input at the coordinator's and participants' ports does no harm", async () => {
   await using group = await PersistentGroup.start();

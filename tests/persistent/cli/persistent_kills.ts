@@ -6,11 +6,11 @@
 
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import { RequestStream } from "../../../src/participant/host/request_stream.ts";
-import { pause } from "../../../src/os/pause.ts";
 import { Random } from "../../../src/base/random.ts";
-import { PersistentGroup } from "./persistent_group.ts";
+import { pause } from "../../../src/os/pause.ts";
+import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
+import { PersistentGroup } from "./persistent_group.ts";
 
 const IDS = ["a", "b", "c"] as const;
 

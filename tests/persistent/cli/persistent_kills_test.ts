@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { PersistentGroup, runCommands } from "./persistent_group.ts";
 import { effort } from "../../effort.ts";
-import { disturbUnderLoad } from "./persistent_kills.ts";
 import { ioTest } from "../../permissions.ts";
+import { PersistentGroup, runCommands } from "./persistent_group.ts";
+import { disturbUnderLoad } from "./persistent_kills.ts";
 
 /** Few by default. */
 const ROUNDS = effort(1) > 1 ? 200 : 5;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { Program } from "../../cli/processes.ts";
 import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "../../codec/encryption/noise_vectors.ts";
-import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 
 /** Debian's, for which python3-msgpack and python3-cryptography are installed. */
 const PYTHON = "/usr/bin/python3";

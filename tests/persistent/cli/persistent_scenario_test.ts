@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { ask } from "../../cli/nodes.ts";
 import { ioTest } from "../../permissions.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 
 const TD_MS = 5000;
 

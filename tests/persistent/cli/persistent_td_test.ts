@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
+import { ioTest } from "../../permissions.ts";
 import {
   type LoggedMessage,
   PersistentGroup,
   type RequestFields,
   runCommands,
 } from "./persistent_group.ts";
-import { ioTest } from "../../permissions.ts";
 
 const TD_MS = 2000;
 

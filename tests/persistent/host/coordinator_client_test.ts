@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
-import { RequestStream } from "../../../src/participant/host/request_stream.ts";
-import type { Request } from "../../../src/persistent/protocol/messages.ts";
-import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { type Address, formatAddress } from "../../../src/base/address.ts";
+import { externalHosts } from "../../../src/net/own_addresses.ts";
+import { RequestStream } from "../../../src/participant/host/request_stream.ts";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import type { Request } from "../../../src/persistent/protocol/messages.ts";
 import { freePort } from "../../free_ports.ts";
-import { PersistentGroup } from "../cli/persistent_group.ts";
 import {
   type Answerer,
   FakeCoordinator,
@@ -13,6 +12,7 @@ import {
   SILENCE,
 } from "../../participant/host/fake_coordinator.ts";
 import { ioTest } from "../../permissions.ts";
+import { PersistentGroup } from "../cli/persistent_group.ts";
 
 const BUSY: Answerer = (request, number) => number === 1 ? null : ok(request, number);
 

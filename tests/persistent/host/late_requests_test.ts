@@ -3,15 +3,15 @@
  */
 
 import assert from "node:assert/strict";
-import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { CoordinatorHost } from "../../../src/coordinator/host/coordinator_host.ts";
+import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { ParticipantRequests } from "../../../src/participant/host/participant_requests.ts";
 import { RequestStream } from "../../../src/participant/host/request_stream.ts";
-import { SqliteMessageLog } from "../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
-import { ioTest } from "../../permissions.ts";
 import { FakeCoordinator, ok, SILENCE } from "../../participant/host/fake_coordinator.ts";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
+import { ioTest } from "../../permissions.ts";
 
 function msend(text: string): Request {
   return { type: "msend", request: text, id: "ben", payload: new TextEncoder().encode(text) };

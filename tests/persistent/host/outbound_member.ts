@@ -1,13 +1,9 @@
-/**
- * A member without a port, as a client written from the protocol's description would be.
- *
- * @module
- */
+/** A member without a port, as a client written from the protocol's description would be. */
 
 import assert from "node:assert/strict";
+import type { Address } from "../../../src/base/address.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
-import type { Address } from "../../../src/base/address.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import {
   decodeDeliveryMessage,

@@ -1,14 +1,12 @@
 /**
  * A participant inside the test's own process: it speaks the protocol over real sockets, and keeps what
  * comes in memory.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
+import type { Address } from "../../../src/base/address.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
-import type { Address } from "../../../src/base/address.ts";
 import {
   CoordinatorClient,
   newRequestId,

@@ -1,8 +1,4 @@
-/**
- * A TCP proxy on loopback that a test can break, as a firewall or NAT would.
- *
- * @module
- */
+/** A TCP proxy on loopback that a test can break, as a firewall or NAT would. */
 
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Address } from "../../../src/base/address.ts";

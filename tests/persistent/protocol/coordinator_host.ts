@@ -1,11 +1,12 @@
 /** A coordinator with a manual clock, whose output is recorded. */
 
+import type { Address } from "../../../src/base/address.ts";
 import {
   Coordinator,
   type CoordinatorOptions,
 } from "../../../src/persistent/protocol/coordinator.ts";
-import type { CoordinatorOutbox } from "../../../src/persistent/protocol/message_log.ts";
 import { MemoryMessageLog } from "../../../src/persistent/protocol/memory_message_log.ts";
+import type { CoordinatorOutbox } from "../../../src/persistent/protocol/message_log.ts";
 import type {
   LinkCloseReason,
   MemberId,
@@ -14,7 +15,6 @@ import type {
   Request,
 } from "../../../src/persistent/protocol/messages.ts";
 import type { Timeline } from "../../../src/persistent/protocol/store_history.ts";
-import type { Address } from "../../../src/base/address.ts";
 
 /** A request without what the host fills in. */
 export type Ask = {

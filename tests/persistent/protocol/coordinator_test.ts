@@ -1,6 +1,4 @@
-/**
- * The coordinator: requests, sessions, deliveries, failures of the store, and restarts.
- */
+/** The coordinator: requests, sessions, deliveries, failures of the store, and restarts. */
 
 import assert from "node:assert/strict";
 import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";

@@ -1,6 +1,4 @@
-/**
- * The participant: commands and their outcomes by its table, and which messages it writes.
- */
+/** The participant: commands and their outcomes by its table, and which messages it writes. */
 
 import assert from "node:assert/strict";
 import { type LogState, NO_UPDATE } from "../../../src/persistent/protocol/log_state.ts";

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { PERSISTENT_PROPERTIES } from "../../../src/persistent/checkers/verdict.ts";
 import type { PersistentEvent } from "../../../src/persistent/history/persistent_history.ts";
+import { persistentSteps } from "../../../src/persistent/report/model/persistent_steps.ts";
 import {
   DELIVERIES_MAX,
   PERSISTENT_DESCRIPTIONS,
   persistentReport,
   TERM_DESCRIPTIONS,
 } from "../../../src/persistent/report/persistent_report.ts";
-import { persistentSteps } from "../../../src/persistent/report/model/persistent_steps.ts";
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [] } as const;
 

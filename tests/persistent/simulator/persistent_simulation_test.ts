@@ -7,12 +7,12 @@ import assert from "node:assert/strict";
 import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
 import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
+import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import {
   NO_PERSISTENT_FAULTS,
   noPersistentFaultCounts,
   type PersistentSimulationOptions,
 } from "../../../src/persistent/simulator/persistent_simulation_options.ts";
-import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
 import { noReplicationFaultCounts } from "../../../src/persistent/simulator/replication/replication_options.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";

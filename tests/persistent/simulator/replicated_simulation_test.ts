@@ -8,13 +8,13 @@ import { findPersistentViolations } from "../../../src/persistent/cli/persistent
 import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/coverage.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
+import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import {
   NO_PERSISTENT_FAULTS,
   noPersistentFaultCounts,
   type PersistentFaults,
   type PersistentSimulationOptions,
 } from "../../../src/persistent/simulator/persistent_simulation_options.ts";
-import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import { drawReplicatedRun } from "../../../src/persistent/simulator/replication/replication_swarm.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";

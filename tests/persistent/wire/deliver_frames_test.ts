@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
-import { DeliverFrames, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
+import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import { DeliverFrames, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { decodeDeliveryMessage } from "../../../src/persistent/wire/persistent_messages.ts";
 
 function message(seq: number, sizeBytes: number, at = 1_732_100_000_123, sender = "ada"): Message {

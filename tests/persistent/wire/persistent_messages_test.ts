@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
-import { MAX_MEMBERS, MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
+import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
+import { MAX_MEMBERS, MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import {
   decodeCoordinatorReply,
   decodeCoordinatorRequest,

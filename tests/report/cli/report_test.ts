@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { command as lab } from "../../../src/lab/cli/lab_command.ts";
 import { parse } from "@optique/core/parser";
+import { command as lab } from "../../../src/lab/cli/lab_command.ts";
 import { unpackLog, unpackMatrix } from "../../../src/report/packed_log.ts";
 import type { OrderReport } from "../../../src/report/report_data.ts";
-import { readShiviz } from "../../multicast/report/shiviz_reader.ts";
-import { Group } from "../../compare/cli/group.ts";
 import { assertRefused, runsOf, runToEnd } from "../../cli/processes.ts";
 import { inFolder, readReport } from "../../cli/reports.ts";
 import { refuses, runHere } from "../../cli/run_here.ts";
+import { Group } from "../../compare/cli/group.ts";
+import { readShiviz } from "../../multicast/report/shiviz_reader.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A quick lab run whose processes disagree if there is no order. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { formatPercent } from "../../../src/report/model/formats.ts";
 import { describeLinks, linkFaults } from "../../../src/report/model/lanes/fault_bars.ts";
 import {
   assignRows,
@@ -12,7 +13,6 @@ import {
   visibleBars,
 } from "../../../src/report/model/lanes/lane_items.ts";
 import { barLabels, LETTER_PX, ruleLabels } from "../../../src/report/model/lanes/lane_labels.ts";
-import { formatPercent } from "../../../src/report/model/formats.ts";
 import { WindowBounds } from "../../../src/report/model/lanes/window_bounds.ts";
 
 const FRAME = new WindowBounds(1000);

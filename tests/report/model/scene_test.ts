@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { EventIndex } from "../../../src/report/model/event_index.ts";
 import type { TracedFault } from "../../../src/history/network_trace.ts";
+import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { createScene, messagesInTransit } from "../../../src/report/model/scene.ts";
 import type { OrderReport } from "../../../src/report/report_data.ts";
 import { columnsOf } from "./columns.ts";

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
-import type { ReportData } from "../../../src/report/report_data.ts";
+import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
-import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
+import type { ReportData } from "../../../src/report/report_data.ts";
+import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { browserTest } from "./browser.ts";
 
 /** Two processes that deliver two messages in different orders, each both at the same time. */

@@ -1,22 +1,18 @@
-/**
- * Tests of the space-time diagram, in a browser.
- *
- * @module
- */
+/** Tests of the space-time diagram, in a browser. */
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
-import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { Order } from "../../../src/base/process.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
+import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
+import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { openingViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
 import type { OrderReport, ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
 import { type Faults, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
-import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
-import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { browserTest, hasPainted } from "./browser.ts";
 import { simulatedReport } from "./simulated_report.ts";
 

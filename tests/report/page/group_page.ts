@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
+import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { CHANGED } from "../changed_group.ts";

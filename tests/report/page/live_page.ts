@@ -1,8 +1,4 @@
-/**
- * Tests of the live page, in a browser.
- *
- * @module
- */
+/** Tests of the live page, in a browser. */
 
 import assert from "node:assert/strict";
 import { RunningProcess } from "../../cli/processes.ts";
@@ -124,8 +120,10 @@ browserTest("the live diagram grows as events arrive", async (browser) => {
   }
 });
 
-/** How many pixels between the first two lanes have the colour of the first process, once they are
- * painted. */
+/**
+ * How many pixels between the first two lanes have the colour of the first process, once they are
+ * painted.
+ */
 const INK_BETWEEN_LANES = `new Promise((done) => requestAnimationFrame(() =>
   requestAnimationFrame(() => {
     const canvas = document.querySelector(".diagram-plot canvas");

@@ -3,34 +3,34 @@
  * from real simulations.
  */
 
-import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
-import type { GossipSwarmReport } from "../../../src/gossip/report/gossip_swarm_report.ts";
-import type { PersistentReport } from "../../../src/persistent/report/persistent_report.ts";
-import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { reportData } from "../../../src/simulation/cli/simulation_report.ts";
-import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
-import type { ReportData } from "../../../src/report/report_data.ts";
+import { epidemicRow } from "../../../src/gossip/cli/epidemics.ts";
+import { checkGossipRun, GOSSIP_REPORTER } from "../../../src/gossip/cli/gossip_campaign.ts";
+import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
+import type { GossipSwarmReport } from "../../../src/gossip/report/gossip_swarm_report.ts";
 import { EpidemicTrials } from "../../../src/gossip/simulator/epidemic_trials.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import { GossipSimulation } from "../../../src/gossip/simulator/gossip_simulation.ts";
 import { drawGossipRun } from "../../../src/gossip/simulator/gossip_swarm.ts";
-import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
-import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
-import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
-import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
-import { finish } from "../../simulation/simulator/simulator_tests.ts";
-import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
-import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
-import { browserTest } from "./browser.ts";
-import { checkGossipRun, GOSSIP_REPORTER } from "../../../src/gossip/cli/gossip_campaign.ts";
 import {
   findPersistentViolations,
   PERSISTENT_REPORTER,
 } from "../../../src/persistent/cli/persistent_campaign.ts";
+import type { PersistentReport } from "../../../src/persistent/report/persistent_report.ts";
+import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
+import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
+import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
+import type { ReportData } from "../../../src/report/report_data.ts";
+import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
+import { reportData } from "../../../src/simulation/cli/simulation_report.ts";
 import { findRingViolations, RING_REPORTER } from "../../../src/token_ring/cli/ring_campaign.ts";
-import { epidemicRow } from "../../../src/gossip/cli/epidemics.ts";
+import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
+import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
+import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
+import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
+import { finish } from "../../simulation/simulator/simulator_tests.ts";
+import { browserTest } from "./browser.ts";
 
 const CAMPAIGN = { seed: 1, runs: 3, failedRuns: 1, counts: [["token hops", 1234]] } as const;
 

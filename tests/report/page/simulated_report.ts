@@ -1,12 +1,12 @@
 /** Deterministic reports of simulated runs. */
 
-import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
-import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
-import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { Order } from "../../../src/base/process.ts";
+import { checkRun } from "../../../src/multicast/checkers/check_run.ts";
+import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
+import { runEvent } from "../../../src/multicast/cli/run_verdicts.ts";
+import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type { OrderReport, ReportData } from "../../../src/report/report_data.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
-import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 
 export interface SimulatedReport {
   readonly orders: readonly Order[];

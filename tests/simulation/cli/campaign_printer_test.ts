@@ -1,8 +1,4 @@
-/**
- * What a campaign says in the end, with persistent multicast as an example for all.
- *
- * @module
- */
+/** What a campaign says in the end, with persistent multicast as an example for all. */
 
 import assert from "node:assert/strict";
 import type { Terminal } from "../../../src/cli/terminal/terminal.ts";
@@ -13,8 +9,8 @@ import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts
 import { only, SimulateCommand } from "../../app/cli/simulations.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { planNumbers } from "./numbered_runs.ts";
 import { ioTest } from "../../permissions.ts";
+import { planNumbers } from "./numbered_runs.ts";
 
 const PERSISTENT = new SimulateCommand("simulate", "persistent");
 const QUIET_WORLD = "--seed 1 --participants 2";

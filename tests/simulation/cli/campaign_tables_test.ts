@@ -1,8 +1,4 @@
-/**
- * The tables of a campaign are short, and fit into a terminal.
- *
- * @module
- */
+/** The tables of a campaign are short, and fit into a terminal. */
 
 import assert from "node:assert/strict";
 import { SimulateCommand } from "../../app/cli/simulations.ts";

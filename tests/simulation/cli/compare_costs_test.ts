@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/base/random.ts";
-import { hypergeometricTail } from "../../../src/simulation/cli/hypergeometric.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
 import { CostTally } from "../../../src/simulation/cli/cost_tally.ts";
+import { hypergeometricTail } from "../../../src/simulation/cli/hypergeometric.ts";
 
 /** What campaigns of some runs cost. */
 function tallyOf(runs: number, seed: number, slower = 1): CostTally {

@@ -1,8 +1,8 @@
 /** A campaign whose runs only report which thread simulated them. */
 
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
-import { serveRuns, WORKER_NAME } from "../../../src/simulation/cli/run_worker.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
+import { serveRuns, WORKER_NAME } from "../../../src/simulation/cli/run_worker.ts";
 
 /** What is to go wrong. */
 interface Flaws {

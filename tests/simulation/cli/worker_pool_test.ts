@@ -4,10 +4,10 @@ import type { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { Campaign } from "../../../src/simulation/cli/campaign.ts";
 import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { CampaignPrinter } from "../../../src/simulation/cli/campaign_printer.ts";
-import { keepRun } from "../../../src/simulation/cli/keep_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { isFromThread, planNumbers } from "./numbered_runs.ts";
+import { keepRun } from "../../../src/simulation/cli/keep_run.ts";
 import { ioTest } from "../../permissions.ts";
+import { isFromThread, planNumbers } from "./numbered_runs.ts";
 
 /** A campaign that lasts until threads take part, since their runs fail, and the runs that it prints. */
 function endlessCampaign(isCursed: boolean, stop = new AbortController()) {

@@ -1,8 +1,4 @@
-/**
- * Tests programs in Python with the real `mpcomm test`.
- *
- * @module
- */
+/** Tests programs in Python with the real `mpcomm test`. */
 
 import { fileURLToPath } from "node:url";
 import { runToEnd } from "../../cli/processes.ts";

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/cli/parse_options.ts";
+import type { CheckedRun } from "../../../src/tester/cli/checked_run.ts";
 import { shrink } from "../../../src/tester/cli/shrink.ts";
 import { smallerTests } from "../../../src/tester/cli/smaller_tests.ts";
 import { command } from "../../../src/tester/cli/test_command.ts";
 import { formatFlags, type TestSpec } from "../../../src/tester/cli/test_options.ts";
 import { checkTest, testSize, withSeed } from "../../../src/tester/cli/test_settings.ts";
 import { injectedFaults } from "../../../src/tester/history/run_history.ts";
-import { effort } from "../../effort.ts";
-import type { CheckedRun } from "../../../src/tester/cli/checked_run.ts";
 import type { RunRecord } from "../../../src/tester/protocol/run_record.ts";
+import { effort } from "../../effort.ts";
 
 function testOf(options: string, seed = 1) {
   return withSeed(

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
+import ECHO from "../../../examples/16_test/echo.py" with { type: "text" };
 import { parseOptions } from "../../../src/cli/parse_options.ts";
 import { shellSplit } from "../../../src/os/shell_quote.ts";
 import { HTML_PREFIX } from "../../../src/report/html_prefix.ts";
 import { createRunner } from "../../../src/tester/cli/checked_run.ts";
 import { command as testCommand } from "../../../src/tester/cli/test_command.ts";
+import type { TestSpec } from "../../../src/tester/cli/test_options.ts";
 import { withSeed } from "../../../src/tester/cli/test_settings.ts";
 import { ProcessTag, RunningProcess, runToEnd } from "../../cli/processes.ts";
 import { refuses } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
-import ECHO from "../../../examples/16_test/echo.py" with { type: "text" };
-import { ioTest } from "../../permissions.ts";
-import type { TestSpec } from "../../../src/tester/cli/test_options.ts";
 
 const ANSWER = 'answer["echo"] = body["echo"]';
 const PRINT = /print\((.*), flush=True\)/;

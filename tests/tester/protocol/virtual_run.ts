@@ -1,9 +1,9 @@
 /** Executes a test run in virtual time, with functions as nodes. */
 
-import { LinkModel } from "../../../src/net/emulation/link_model.ts";
-import { PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
 import { NO_PLAN } from "../../../src/base/fault_plan.ts";
 import { Random } from "../../../src/base/random.ts";
+import { LinkModel } from "../../../src/net/emulation/link_model.ts";
+import { PERFECT_LINK } from "../../../src/net/emulation/link_spec.ts";
 import { checkRun, interimVerdict } from "../../../src/tester/checkers/check_run.ts";
 import { TestRun } from "../../../src/tester/protocol/test_run.ts";
 import { parseLine } from "../../../src/tester/wire/node_lines.ts";

@@ -1,7 +1,7 @@
 /** The report of a broadcast that sends each message once, and so loses some at a cut. */
 
-import { testRunReport } from "../../../src/tester/report/test_run_report.ts";
 import { describeSummary, summarize } from "../../../src/tester/report/run_summary.ts";
+import { testRunReport } from "../../../src/tester/report/test_run_report.ts";
 import { type VirtualProgram, virtualRun } from "../protocol/virtual_run.ts";
 
 /** What n1 writes to stderr. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { canonicalJson } from "../../../src/base/json_text.ts";
-import { LineSplitter, parseLine } from "../../../src/tester/wire/node_lines.ts";
 import type { Message } from "../../../src/tester/protocol/messages.ts";
+import { LineSplitter, parseLine } from "../../../src/tester/wire/node_lines.ts";
 
 const MESSAGE = '{"src": "n0", "dest": "c0", "body": {"type": "hi"}}';
 

@@ -4,20 +4,20 @@
  */
 
 import assert from "node:assert/strict";
-import type {
-  LockGranted,
-  RingEvent,
-  RingHistory,
-  TokenArrived,
-} from "../../../src/token_ring/history/ring_history.ts";
 import { Random } from "../../../src/base/random.ts";
-import { effort } from "../../effort.ts";
 import {
   checkExclusion,
   checkFencing,
   checkOneToken,
   checkRing,
 } from "../../../src/token_ring/checkers/check_ring.ts";
+import type {
+  LockGranted,
+  RingEvent,
+  RingHistory,
+  TokenArrived,
+} from "../../../src/token_ring/history/ring_history.ts";
+import { effort } from "../../effort.ts";
 
 const NODES = 3;
 const NOTICE_MS = 10;

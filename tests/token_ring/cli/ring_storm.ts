@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import { pause } from "../../../src/os/pause.ts";
 import { Random } from "../../../src/base/random.ts";
+import { pause } from "../../../src/os/pause.ts";
 import type { RunningProcess } from "../../cli/processes.ts";
 import { Ring } from "./rings.ts";
 

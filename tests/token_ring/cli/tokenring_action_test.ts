@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
-import { Ring } from "./rings.ts";
 import { ioTest } from "../../permissions.ts";
+import { Ring } from "./rings.ts";
 
 /** Runs an action for a node, and returns its exit code and events. */
 async function runAction(ring: Ring, name: string, ...args: string[]): Promise<[number, string]> {

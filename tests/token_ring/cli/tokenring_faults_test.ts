@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { inRing, Ring, SHORT_LEASE, test } from "./rings.ts";
 import { ask } from "../../cli/nodes.ts";
 import { ProcessTag, RunningProcess } from "../../cli/processes.ts";
+import { inRing, Ring, SHORT_LEASE, test } from "./rings.ts";
 
 /** A command that runs until it is ended. */
 const LONG = ["sh", "-c", "echo on; exec sleep 120"];

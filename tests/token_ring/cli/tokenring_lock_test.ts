@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
+import { ask } from "../../cli/nodes.ts";
+import { runHere } from "../../cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { lockAtOnce } from "./ring_storm.ts";
 import { inRing, Ring, SHORTEST_LEASE, test } from "./rings.ts";
-import { ask } from "../../cli/nodes.ts";
-import { runHere } from "../../cli/run_here.ts";
 
 test("lock runs a command through the running node, and returns its exit code", async () => {
   await using ring = Ring.of("a", "b", "c");

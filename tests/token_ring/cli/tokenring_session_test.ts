@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import type { LockHandle, LockListener } from "../../../src/token_ring/host/ring_lock.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import { describeNoQuorum, TokenringOutput } from "../../../src/token_ring/cli/tokenring_output.ts";
 import { TokenringSession } from "../../../src/token_ring/cli/tokenring_session.ts";
@@ -8,6 +7,7 @@ import {
   RING_COMMANDS,
   RING_STATES,
 } from "../../../src/token_ring/cli/tokenring_states.ts";
+import type { LockHandle, LockListener } from "../../../src/token_ring/host/ring_lock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 
 const STATUS = {

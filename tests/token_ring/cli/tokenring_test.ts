@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { assertBadMachines } from "../../cli/bad_machines.ts";
-import { assertRefused, type Program, RunningProcess } from "../../cli/processes.ts";
-import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE } from "./rings.ts";
 import { ask } from "../../cli/nodes.ts";
+import { assertRefused, type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
+import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE } from "./rings.ts";
 
 ioTest(
   "after start at one node the token visits all; lock holds it, and unlock releases it",

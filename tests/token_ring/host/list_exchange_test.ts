@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/base/address.ts";
-import { describeDifferences } from "../../../src/token_ring/host/ring_differences.ts";
 import { ListExchange } from "../../../src/token_ring/host/list_exchange.ts";
+import { describeDifferences } from "../../../src/token_ring/host/ring_differences.ts";
 import {
   identifyRing,
   RingDestinations,

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
+import { openPermanentNode } from "../../../src/token_ring/host/permanent_node.ts";
+import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
+import { localNodeAddress } from "../../../src/token_ring/host/ring_machines.ts";
 import {
   isAddressInUse,
   type RingEvent,
   RingNode,
   type TokenRingHostOptions,
 } from "../../../src/token_ring/host/ring_node.ts";
-import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
-import { localNodeAddress } from "../../../src/token_ring/host/ring_machines.ts";
-import { openPermanentNode } from "../../../src/token_ring/host/permanent_node.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** A ring of one. */
 class SingleNodeRing extends TemporaryFolder {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
-import { RingTokenLink } from "../../../src/token_ring/host/ring_token_link.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.ts";
+import { RingTokenLink } from "../../../src/token_ring/host/ring_token_link.ts";
 import type { TokenMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { RingDatagrams } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { ioTest } from "../../permissions.ts";

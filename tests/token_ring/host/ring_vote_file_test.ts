@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { userInfo } from "node:os";
+import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
 import {
   defaultVotePath,
   RingVoteFile,
   VoteFileError,
 } from "../../../src/token_ring/host/ring_vote_file.ts";
-import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
 import type { VoteFileOwner } from "../../../src/token_ring/host/vote_file_format.ts";
 import { VoteFileLock } from "../../../src/token_ring/host/vote_file_lock.ts";
-import { TemporaryFolder } from "../../temporary_folder.ts";
-import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { denoDir } from "../../deno_dir.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Node a, whose file has these lines. */
 async function makeOwner(...lines: string[]): Promise<VoteFileOwner> {

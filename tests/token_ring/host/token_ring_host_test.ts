@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
+import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
 import type { LockListener } from "../../../src/token_ring/host/ring_lock.ts";
+import { identifyRing, type RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
 import {
   isAddressInUse,
   type RingEvent,
   RingNode,
 } from "../../../src/token_ring/host/ring_node.ts";
-import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
-import { identifyRing, type RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
 import { ioTest } from "../../permissions.ts";
 
 const LEASE_MS = 3000;

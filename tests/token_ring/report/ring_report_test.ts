@@ -4,12 +4,12 @@ import {
   type RingEvent,
   type RingHistory,
 } from "../../../src/token_ring/history/ring_history.ts";
+import { ringSteps } from "../../../src/token_ring/report/model/ring_steps.ts";
 import {
   RING_ITEMS_MAX,
   ringReport,
   type RingReportInput,
 } from "../../../src/token_ring/report/ring_report.ts";
-import { ringSteps } from "../../../src/token_ring/report/model/ring_steps.ts";
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [["hops", 3]] } as const;
 

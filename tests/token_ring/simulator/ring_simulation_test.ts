@@ -14,8 +14,8 @@ import {
   noRingFaultCounts,
   type RingFaultCounts,
 } from "../../../src/token_ring/simulator/ring_faults.ts";
-import type { RingSimulationOptions } from "../../../src/token_ring/simulator/ring_simulation_options.ts";
 import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
+import type { RingSimulationOptions } from "../../../src/token_ring/simulator/ring_simulation_options.ts";
 import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
 import { effort } from "../../effort.ts";
 import {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 import {
   decodeListPart,
   encodeListPart,
@@ -6,7 +7,6 @@ import {
   type RingListPart,
   splitList,
 } from "../../../src/token_ring/wire/list_datagrams.ts";
-import { decodeValue, encodeValue } from "../../../src/codec/msgpack.ts";
 
 const MACHINES = Array.from({ length: 64 }, (_, i) => ({
   name: `${"node-".repeat(8)}${i}`,

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
+import { encodeValue } from "../../../src/codec/msgpack.ts";
 import { Frame } from "../../../src/multicast/protocol/frame.ts";
+import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
+import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
   MAX_NODES,
   type RingMessage,
 } from "../../../src/token_ring/protocol/messages.ts";
-import { isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
-import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
-import { encodeValue } from "../../../src/codec/msgpack.ts";
 import {
   MAX_INCARNATION,
   MAX_WAIT_MS,
   RingDatagrams,
   type RingDecodeResult,
 } from "../../../src/token_ring/wire/ring_datagrams.ts";
-import { GROUP, RING_MESSAGES, SIZE } from "./ring_fixture.ts";
 import { testMessageReader, withElements } from "../../codec/message_reader_tests.ts";
+import { GROUP, RING_MESSAGES, SIZE } from "./ring_fixture.ts";
 
 const SENDER = new RingDatagrams({ group: GROUP, self: 0, size: SIZE });
 const RECEIVER = new RingDatagrams({ group: GROUP, self: 2, size: SIZE });
@@ -100,8 +100,10 @@ Deno.test("frames, views and rings don't take each other's datagrams", () => {
   assert.equal(RECEIVER.decode(encodeValue([1, 8, GROUP, 0, 0, 0, 0]).slice()), "malformed");
 });
 
-/** The datagram of a message, with some elements replaced: format, kind, ring and sender are 0 to
- * 3. */
+/**
+ * The datagram of a message, with some elements replaced: format, kind, ring and sender are 0 to
+ * 3.
+ */
 function forged(type: RingMessage["type"], changes: Record<number, unknown>): Uint8Array {
   return withElements(SENDER.encode(RING_MESSAGES[type]), changes);
 }

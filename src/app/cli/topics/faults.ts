@@ -1,8 +1,4 @@
-/**
- * `mpcomm help faults`.
- *
- * @module
- */
+/** `mpcomm help faults`. */
 
 import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 

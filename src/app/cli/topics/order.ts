@@ -1,12 +1,8 @@
-/**
- * `mpcomm help order`.
- *
- * @module
- */
+/** `mpcomm help order`. */
 
-import { promised } from "../../../multicast/checkers/check_run.ts";
 import { ORDERS } from "../../../base/process.ts";
 import { examples, heading, items, papers, paragraph } from "../../../cli/topics/topic.ts";
+import { promised } from "../../../multicast/checkers/check_run.ts";
 
 export const title = "Orders: what each guarantees, what it costs, and what it doesn't guarantee";
 

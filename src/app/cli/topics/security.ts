@@ -1,9 +1,6 @@
-/**
- * `mpcomm help security`.
- *
- * @module
- */
+/** `mpcomm help security`. */
 
+import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 import {
   MAX_CHAT_LINE_BYTES,
   MAX_DATAGRAM_BYTES,
@@ -18,7 +15,6 @@ import {
   MAX_RUMOR_BYTES,
   MAX_TEXT_BYTES,
 } from "../../host/help_limits.ts";
-import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
 
 export const title =
   "Security: how to secure a group, which ports are open, and what isn't protected";

@@ -1,12 +1,8 @@
-/**
- * `mpcomm help td`.
- *
- * @module
- */
+/** `mpcomm help td`. */
 
-import { HEARTBEAT_TIMEOUT_MS, MAX_PARTICIPANTS, MAX_TEXT_BYTES } from "../../host/help_limits.ts";
-import { formatDuration } from "../../../os/parse_quantity.ts";
 import { examples, heading, items, paragraph } from "../../../cli/topics/topic.ts";
+import { formatDuration } from "../../../os/parse_quantity.ts";
+import { HEARTBEAT_TIMEOUT_MS, MAX_PARTICIPANTS, MAX_TEXT_BYTES } from "../../host/help_limits.ts";
 
 export const title = "td, the persistence threshold: what a participant gets after being offline";
 

@@ -1,11 +1,7 @@
-/**
- * `mpcomm help topology`.
- *
- * @module
- */
+/** `mpcomm help topology`. */
 
-import { formatLinkSpec } from "../../../net/emulation/link_spec.ts";
 import { examples, heading, items, lines, paragraph } from "../../../cli/topics/topic.ts";
+import { formatLinkSpec } from "../../../net/emulation/link_spec.ts";
 import { AWS_2020, LAN } from "../../../net/emulation/topologies.ts";
 
 export const title = "Topologies: where processes are, and the links between them";

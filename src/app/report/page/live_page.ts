@@ -4,9 +4,9 @@
  */
 
 import type { LiveMessage } from "../../../report/live_message.ts";
+import { LiveView } from "../../../report/page/live/live_view.ts";
 import { pageRoot } from "../../../report/page/page_data.ts";
 import { showReport } from "./show_report.ts";
-import { LiveView } from "../../../report/page/live/live_view.ts";
 
 /** The path of the event stream. It is relative, because the page may have a secret path. */
 const EVENTS_PATH = "events";

@@ -1,12 +1,8 @@
-/**
- * The entry point of the page: reads the embedded data and builds the sections.
- *
- * @module
- */
+/** The entry point of the page: reads the embedded data and builds the sections. */
 
+import { isLive, reportText } from "../../../report/page/page_data.ts";
 import type { ReportData } from "../../../report/report_data.ts";
 import { showLivePage } from "./live_page.ts";
-import { isLive, reportText } from "../../../report/page/page_data.ts";
 import { showReport } from "./show_report.ts";
 
 /** Shows the embedded report, or the live view until a report is ready. */

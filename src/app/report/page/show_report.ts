@@ -1,25 +1,21 @@
-/**
- * Builds the sections of a report and puts them into the page.
- *
- * @module
- */
+/** Builds the sections of a report and puts them into the page. */
 
-import type { ReportData } from "../../../report/report_data.ts";
+import { gossipSection } from "../../../gossip/report/page/gossip_section.ts";
+import { persistentSection } from "../../../persistent/report/page/persistent_section.ts";
 import { diagramSection } from "../../../report/page/diagram/diagram_section.ts";
 import { type Child, h } from "../../../report/page/elements.ts";
-import { gossipSection } from "../../../gossip/report/page/gossip_section.ts";
 import { latencySection } from "../../../report/page/latency/latency_section.ts";
-import { loadOrders, pageRoot } from "../../../report/page/page_data.ts";
-import { provenanceSection } from "../../../report/page/provenance_section.ts";
 import { matrixSection } from "../../../report/page/matrix/matrix_section.ts";
 import { withOrderTabs } from "../../../report/page/order_tabs.ts";
-import { persistentSection } from "../../../persistent/report/page/persistent_section.ts";
-import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
-import { TESTER_SECTIONS } from "../../../tester/report/page/tester_sections.ts";
+import { loadOrders, pageRoot } from "../../../report/page/page_data.ts";
+import { provenanceSection } from "../../../report/page/provenance_section.ts";
 import { type PageContext, type Section, Selection } from "../../../report/page/section.ts";
 import { summarySection } from "../../../report/page/summary_section.ts";
 import { themeButton } from "../../../report/page/theme.ts";
 import { verdictSection } from "../../../report/page/verdict/verdict_table.ts";
+import type { ReportData } from "../../../report/report_data.ts";
+import { TESTER_SECTIONS } from "../../../tester/report/page/tester_sections.ts";
+import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
 
 /** The sections, from top to bottom. */
 const SECTIONS: readonly Section[] = [

@@ -11,9 +11,9 @@ import { realpathSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../base/process.ts";
+import { isAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import type { Answer } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
-import { isAtPath, syncParentFolder } from "../../../persistent/host/file_paths.ts";
 import { addChecksum } from "../sqlite/sqlite_backup.ts";
 import { fileError, storeError, transientError } from "../sqlite/sqlite_errors.ts";
 import {

@@ -10,8 +10,8 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import { TransientError } from "../../../os/transient_error.ts";
 import type { Millis } from "../../../base/process.ts";
+import { TransientError } from "../../../os/transient_error.ts";
 import { ANSWERS_KEPT } from "../../../persistent/protocol/answer_index.ts";
 import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";

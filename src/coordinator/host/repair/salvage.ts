@@ -12,8 +12,10 @@ import { DECODERS, type Row, type RowKind, type StoreRows, TABLES } from "./stor
 
 const KINDS = Object.keys(TABLES) as RowKind[];
 
-/** With `auto_vacuum`, root pages come right after the first pointer map: first those of the four tables
- * that every store has, then those of a few others. */
+/**
+ * With `auto_vacuum`, root pages come right after the first pointer map: first those of the four tables
+ * that every store has, then those of a few others.
+ */
 const FIRST_ROOT = 3;
 const CORE_KINDS: readonly RowKind[] = ["name", "members", "messages", "answers"];
 const ROOTS_MAX = 10;

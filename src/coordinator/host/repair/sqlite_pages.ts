@@ -47,8 +47,10 @@ const SERIAL_BYTES = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** A database and its write-ahead log, opened for reading without any lock. Closing it releases the
- * locks that SQLite holds on the file in this process. */
+/**
+ * A database and its write-ahead log, opened for reading without any lock. Closing it releases the
+ * locks that SQLite holds on the file in this process.
+ */
 export class PageFile implements Disposable {
   readonly #files: DisposableStack;
   readonly #file: Deno.FsFile;

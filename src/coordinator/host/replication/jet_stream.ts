@@ -181,9 +181,11 @@ export class JetStream {
     return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
 
-  /** Sets a key of the bucket unconditionally, even if the stream's settings are unsafe.
+  /**
+   * Sets a key of the bucket unconditionally, even if the stream's settings are unsafe.
    *
-   * @throws {StreamFailure} */
+   * @throws {StreamFailure}
+   */
   async overwriteCheckpoint(key: CheckpointKey, checkpoint: Checkpoint): Promise<void> {
     try {
       await this.#bucket.put(key, encodePlain(checkpoint));

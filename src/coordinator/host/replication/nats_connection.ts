@@ -9,10 +9,10 @@ import {
   errors,
   type NatsConnection,
 } from "@nats-io/transport-node";
-import { pause } from "../../../os/pause.ts";
-import { isTransient, TransientError } from "../../../os/transient_error.ts";
 import { type Address, formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
+import { pause } from "../../../os/pause.ts";
+import { isTransient, TransientError } from "../../../os/transient_error.ts";
 import { UnusableStoreError } from "./nats_errors.ts";
 import { type Credentials, type NatsLogin, readCredentials } from "./nats_login.ts";
 import { isNotTls, isTlsAlert, probe, type ProbeResult } from "./nats_probe.ts";

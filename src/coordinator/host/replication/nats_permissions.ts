@@ -4,9 +4,9 @@
  */
 
 import { headers, type NatsConnection } from "@nats-io/transport-node";
+import type { Millis } from "../../../base/process.ts";
 import { waitAtMost } from "../../../os/pause.ts";
 import { TransientError } from "../../../os/transient_error.ts";
-import type { Millis } from "../../../base/process.ts";
 import { describeNatsError, findPermissionError, UnusableStoreError } from "./nats_errors.ts";
 import { entrySubject, PARTS, streamName } from "./stream_config.ts";
 

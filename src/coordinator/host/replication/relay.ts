@@ -4,15 +4,15 @@
  * delivery connection that a participant opens is relayed unchanged.
  */
 
-import type { Authenticator } from "../../../net/authenticator.ts";
-import { connectTcp } from "../../../net/tcp_client.ts";
-import type { TcpConnection } from "../../../net/tcp_connection.ts";
 import { type Address, formatAddress } from "../../../base/address.ts";
 import { frameBody, splitFrames } from "../../../codec/framing.ts";
 import { encodeValue } from "../../../codec/msgpack.ts";
+import type { Authenticator } from "../../../net/authenticator.ts";
+import { connectTcp } from "../../../net/tcp_client.ts";
+import type { TcpConnection } from "../../../net/tcp_connection.ts";
+import { NO_LEADER_TEXTS } from "../../../persistent/wire/no_leader.ts";
 import { MsendReader } from "../../../persistent/wire/request_frames.ts";
 import { parseRequest, peekReceive } from "../request_connections.ts";
-import { NO_LEADER_TEXTS } from "../../../persistent/wire/no_leader.ts";
 
 const CONNECT_TIMEOUT_MS = 2000;
 

@@ -5,21 +5,21 @@
  * leader.
  */
 
-import type { Authenticator } from "../../../net/authenticator.ts";
-import { isOwnHost } from "../../../net/own_addresses.ts";
-import { pause } from "../../../os/pause.ts";
-import type { TcpConnection } from "../../../net/tcp_connection.ts";
-import type { TcpServer } from "../../../net/tcp_server.ts";
 import { type Address, formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
 import { splitFrames } from "../../../codec/framing.ts";
+import type { Authenticator } from "../../../net/authenticator.ts";
+import { isOwnHost } from "../../../net/own_addresses.ts";
+import type { TcpConnection } from "../../../net/tcp_connection.ts";
+import type { TcpServer } from "../../../net/tcp_server.ts";
+import { pause } from "../../../os/pause.ts";
 import type { CoordinatorOutbox } from "../../../persistent/protocol/message_log.ts";
 import type { Leader } from "../../../persistent/protocol/replication/entries.ts";
 import { Replica, type ReplicaOutbox } from "../../../persistent/protocol/replication/replica.ts";
 import type { Call } from "../../../persistent/protocol/replication/tasks.ts";
 import type { Term } from "../../../persistent/protocol/replication/term.ts";
+import { NO_LEADER_TEXTS, noLeaderReply } from "../../../persistent/wire/no_leader.ts";
 import { ActiveCoordinator, PUSH_OPTIONS } from "../active_coordinator.ts";
-import { listenForRequests, parseRequest } from "../request_connections.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
@@ -27,10 +27,10 @@ import type {
   RunningCoordinator,
 } from "../coordinator_events.ts";
 import { MachineClock, readBoot } from "../machine_clock.ts";
+import { listenForRequests, parseRequest } from "../request_connections.ts";
+import { findAcknowledgement, findFreeSpace, isUncertain } from "./acknowledgement.ts";
 import type { JetStream } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
-import { findAcknowledgement, findFreeSpace, isUncertain } from "./acknowledgement.ts";
-import { NO_LEADER_TEXTS, noLeaderReply } from "../../../persistent/wire/no_leader.ts";
 
 /** How long a client's connection waits for a leader. Shorter than the client's timeout. */
 const LEADER_WAIT_MS: Millis = 1500;

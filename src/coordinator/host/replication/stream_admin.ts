@@ -17,8 +17,8 @@ import {
 } from "@nats-io/jetstream";
 import { Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { pause } from "../../../os/pause.ts";
 import type { Millis } from "../../../base/process.ts";
+import { pause } from "../../../os/pause.ts";
 import type { NatsLocation } from "./nats_connection.ts";
 import {
   apiErrorCode,
@@ -153,8 +153,10 @@ export class StreamAdmin {
     return this.#known.stream !== null && takesSpareEntry(this.#known.stream, index);
   }
 
-  /** @throws {Error} as a server does at `max_msgs`, if this is the next entry and only spare ones are
-   * left. */
+  /**
+   * @throws {Error} as a server does at `max_msgs`, if this is the next entry and only spare ones are
+   * left.
+   */
   async refuseSpareEntry(index: number): Promise<void> {
     const info = await this.#info("stream");
     if (info?.state.last_seq === index - 1 && takesSpareEntry(info, index)) {

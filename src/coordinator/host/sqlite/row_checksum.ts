@@ -25,9 +25,11 @@ export function rowChecksum(columns: readonly Column[]): number {
   return blob === null ? checksum : crc32(blob, checksum);
 }
 
-/** Compares the columns of a row with its checksum, which is undefined if the table has none.
+/**
+ * Compares the columns of a row with its checksum, which is undefined if the table has none.
  *
- * @throws {ChecksumError} if they don't match. */
+ * @throws {ChecksumError} if they don't match.
+ */
 export function verifyChecksum(checksum: unknown, columns: readonly unknown[]): void {
   if (checksum === undefined || checksum === rowChecksum(columns as Column[])) return;
   throw new ChecksumError("A row doesn't match its checksum");

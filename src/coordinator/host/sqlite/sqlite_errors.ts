@@ -120,8 +120,10 @@ export function isNoAccess(error: unknown): boolean {
   return NO_ACCESS.test((error as Error).message);
 }
 
-/** Whether SQLite may have failed for lack of space. It reports a quota or a file size limit as an I/O
- * error. */
+/**
+ * Whether SQLite may have failed for lack of space. It reports a quota or a file size limit as an I/O
+ * error.
+ */
 export function mayBeFull(error: unknown): boolean {
   const failure = FAILURES.find(({ pattern }) => pattern.test((error as Error).message));
   return failure?.reason === DISK_FULL || failure?.reason === IO_ERROR;

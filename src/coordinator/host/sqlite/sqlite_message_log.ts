@@ -227,8 +227,10 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#newState = { ...this.#currentState, lastSeq, lastAt };
   }
 
-  /** Marks the store as a backup, or clears the mark. A coordinator that starts on a backup records a
-   * restore. */
+  /**
+   * Marks the store as a backup, or clears the mark. A coordinator that starts on a backup records a
+   * restore.
+   */
   markAsBackup(isBackup: boolean = true): void {
     this.#newState = { ...this.#currentState, isBackup };
   }

@@ -1,8 +1,4 @@
-/**
- * Reads and writes the rows of a store's file.
- *
- * @module
- */
+/** Reads and writes the rows of a store's file. */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";

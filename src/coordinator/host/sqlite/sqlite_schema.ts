@@ -145,9 +145,11 @@ export function hasRollbackJournal(path: string): boolean {
   return header[HEADER.writeVersion] === ROLLBACK_JOURNAL;
 }
 
-/** Whether a database has never had a schema, an application id or a version. Setting `auto_vacuum`
+/**
+ * Whether a database has never had a schema, an application id or a version. Setting `auto_vacuum`
  * commits such a first page, which stays if the disk is too full for the rest. The header of a
- * database with a write-ahead log proves nothing, since it may be out of date. */
+ * database with a write-ahead log proves nothing, since it may be out of date.
+ */
 function isUnfinished(header: DataView): boolean {
   const fields = [HEADER.schemaCookie, HEADER.version, HEADER.application];
   return header.getUint8(HEADER.writeVersion) === ROLLBACK_JOURNAL &&

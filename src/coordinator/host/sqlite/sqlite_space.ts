@@ -12,8 +12,10 @@ import { pragma } from "./sqlite_schema.ts";
 const ADMITTED_BYTES = 64 * 1024;
 const ADMITTED_BYTES_MAX = 1024 * 1024;
 
-/** When space is short, the main file shrinks in steps that fit into the reserve, and by up to 4 MiB at a
- * time. */
+/**
+ * When space is short, the main file shrinks in steps that fit into the reserve, and by up to 4 MiB at a
+ * time.
+ */
 const SHRINK_PAGES = 16;
 const SHRINK_STEPS = 64;
 

@@ -138,8 +138,10 @@ export function readMainStamp(path: string): SeenStamp {
   return readStamp(db);
 }
 
-/** Whether SQLite made this file as a copy of a store that was running. `VACUUM INTO` makes a file without
- * a WAL, and `.backup` counts schema changes from 1. */
+/**
+ * Whether SQLite made this file as a copy of a store that was running. `VACUUM INTO` makes a file without
+ * a WAL, and `.backup` counts schema changes from 1.
+ */
 export function isCopyOfRunning(db: DatabaseSync, path: string): boolean {
   const { state, cookie, actualCookie } = readStamp(db);
   if (state === "closed" || actualCookie === cookie) return false;

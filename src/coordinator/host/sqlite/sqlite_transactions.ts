@@ -71,9 +71,11 @@ export class Transactions {
     }
   }
 
-  /** Takes the write lock, unless this connection has it.
+  /**
+   * Takes the write lock, unless this connection has it.
    *
-   * @throws {StoreLostError} if another program has written since the last transaction. */
+   * @throws {StoreLostError} if another program has written since the last transaction.
+   */
   begin(): void {
     if (this.#db.isTransaction) return;
     if (this.#isWalStale) this.#readWal();

@@ -1,16 +1,16 @@
 /** Lays out a gossip network as timeline lanes. Doesn't use the DOM. */
 
-import { rumorKey } from "../../history/gossip_history.ts";
-import type { GossipSwarmReport } from "../gossip_swarm_report.ts";
+import { formatAt, processColor } from "../../../report/model/formats.ts";
+import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
+import { bar, type LaneItems, type LaneMark } from "../../../report/model/lanes/lane_items.ts";
 import {
   type LocatedViolation,
   locateViolations,
   violationMarks,
   violationRules,
 } from "../../../report/model/lanes/violation_marks.ts";
-import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
-import { bar, type LaneItems, type LaneMark } from "../../../report/model/lanes/lane_items.ts";
-import { formatAt, processColor } from "../../../report/model/formats.ts";
+import { rumorKey } from "../../history/gossip_history.ts";
+import type { GossipSwarmReport } from "../gossip_swarm_report.ts";
 
 /** The maximum number of nodes that get a lane. */
 export const LANES_MAX = 60;

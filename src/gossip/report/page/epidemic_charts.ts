@@ -1,19 +1,19 @@
 /** Charts of an epidemic's progress by cycle, with one curve for each k. */
 
 import * as Plot from "@observablehq/plot";
-import { logPosition } from "../../../report/model/lanes/lane_items.ts";
 import {
   capitalize,
   formatCount,
   formatPercent,
   processColor,
 } from "../../../report/model/formats.ts";
+import { logPosition } from "../../../report/model/lanes/lane_items.ts";
+import { createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
 import { h } from "../../../report/page/elements.ts";
 import { DASHES } from "../../../report/page/labels.ts";
-import { createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
-import { omittedNote } from "../../../report/page/simulated/run_verdict.ts";
-import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { lineIcon } from "../../../report/page/simulated/icons.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
+import { omittedNote } from "../../../report/page/simulated/run_verdict.ts";
 import type { EpidemicRow, EpidemicTable } from "../gossip_report.ts";
 
 /** The maximum number of curves in a chart: one per colour. */

@@ -4,8 +4,8 @@
  */
 
 import { formatCount } from "../../../report/model/formats.ts";
-import { type Child, h, sectionElement } from "../../../report/page/elements.ts";
 import { dataTable } from "../../../report/page/chart.ts";
+import { type Child, h, sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
 import type { EpidemicReport, EpidemicTable, GossipReport, Measurement } from "../gossip_report.ts";
 import { epidemicCharts } from "./epidemic_charts.ts";

@@ -2,30 +2,30 @@
 
 import * as Plot from "@observablehq/plot";
 import { plural } from "../../../base/plural.ts";
-import type { GossipSwarmReport, RumorSpread } from "../gossip_swarm_report.ts";
-import { LANES_MAX, swarmLanes, swarmViolations } from "../model/swarm_lanes.ts";
-import { swarmSteps } from "../model/swarm_steps.ts";
 import {
   formatAt,
   formatOptionalAt,
   formatPercent,
   formatSpan,
 } from "../../../report/model/formats.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
 import type { Child } from "../../../report/page/elements.ts";
 import { h } from "../../../report/page/elements.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
+import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
 import {
   createLegend,
   FAULT_LEGEND,
   violationLegend,
   violationLinks,
 } from "../../../report/page/simulated/legend.ts";
-import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
-import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
-import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
 import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { ICONS } from "../../../report/page/simulated/icons.ts";
+import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
 import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
+import type { GossipSwarmReport, RumorSpread } from "../gossip_swarm_report.ts";
+import { LANES_MAX, swarmLanes, swarmViolations } from "../model/swarm_lanes.ts";
+import { swarmSteps } from "../model/swarm_steps.ts";
 
 export function swarmElements(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
   const { rumors, rumorsOmitted, nodes } = swarm;

@@ -1,7 +1,7 @@
 /** Checks a single host and describes its problems. */
 
-import { nameList } from "../../../cli/quote.ts";
 import type { Millis } from "../../../base/process.ts";
+import { nameList } from "../../../cli/quote.ts";
 import { findPortOwner, freeBytes, trySessions } from "../../host/check/host_resources.ts";
 import type { HostProbeResult } from "../../host/check/network_probes.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";

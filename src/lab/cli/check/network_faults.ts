@@ -1,8 +1,8 @@
 /** Lists the network paths that an inventory needs, and explains how to fix those that fail. */
 
+import { type Address, wildcardHostFor } from "../../../base/address.ts";
 import { nameList } from "../../../cli/quote.ts";
 import { PATH_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
-import { type Address, wildcardHostFor } from "../../../base/address.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { Outcome, Path, Transport } from "../../protocol/messages.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "../hosts/inventory_file.ts";

@@ -1,17 +1,13 @@
-/**
- * Runs `mpcomm lab --check`.
- *
- * @module
- */
+/** Runs `mpcomm lab --check`. */
 
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { Executables } from "../hosts/executables.ts";
 import { printFailures } from "../hosts/host_failures.ts";
-import { resolveAliases } from "../hosts/ssh_aliases.ts";
 import { readInventory } from "../hosts/inventory_file.ts";
 import { LabHosts } from "../hosts/lab_hosts.ts";
+import { resolveAliases } from "../hosts/ssh_aliases.ts";
 import type { LabOptions } from "../lab_options.ts";
 import { checkHosts } from "./check_hosts.ts";
 

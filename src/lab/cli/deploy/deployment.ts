@@ -1,8 +1,6 @@
 /**
  * The verbs of `mpcomm deploy`. All state is on the hosts, so the next call can continue after any
  * interruption.
- *
- * @module
  */
 
 import { EXIT_FAILURE, UsageError } from "../../../cli/exit_codes.ts";
@@ -13,15 +11,17 @@ import { isThere } from "../../host/remote_executable.ts";
 import { checkHosts, type Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
 import type { Executables } from "../hosts/executables.ts";
+import { forEachHost, printFailures } from "../hosts/host_failures.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";
 import { describeExperiment, startManager, startPeers } from "../hosts/inventory_group.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
 import { type DeploymentHosts, describeState, missingServer, SERVERS } from "./deployment_hosts.ts";
 import { DeploymentRuns } from "./deployment_runs.ts";
-import { forEachHost, printFailures } from "../hosts/host_failures.ts";
 
-/** Processes on the hosts of an inventory that keep running between calls. Each verb is a method that
- * returns the exit code. */
+/**
+ * Processes on the hosts of an inventory that keep running between calls. Each verb is a method that
+ * returns the exit code.
+ */
 export class Deployment {
   readonly #options: DeployOptions;
   readonly #hosts: DeploymentHosts;

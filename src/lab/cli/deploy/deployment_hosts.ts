@@ -1,17 +1,17 @@
 /** Inspects the hosts of a deployment and checks whether they may be changed. */
 
+import { formatAddress } from "../../../base/address.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { newSecret } from "../../../net/secret_file.ts";
-import { formatAddress } from "../../../base/address.ts";
 import type { Claim } from "../../host/deploy/claims.ts";
 import { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import { checkNetwork, type Deployments, type InstalledHost } from "../check/check_hosts.ts";
 import { forEachHost, hostFailure } from "../hosts/host_failures.ts";
-import { resolveAliases } from "../hosts/ssh_aliases.ts";
 import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
+import { resolveAliases } from "../hosts/ssh_aliases.ts";
 
 /** The roles whose processes keep running between runs. */
 export const SERVERS = ["manager", "peer"] as const;

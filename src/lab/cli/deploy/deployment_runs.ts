@@ -1,15 +1,11 @@
-/**
- * The runs of a deployment: starts them, shows their output, and fetches their results.
- *
- * @module
- */
+/** The runs of a deployment: starts them, shows their output, and fetches their results. */
 
+import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { TerminalSanitizer } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { commandLine } from "../../../os/shell_quote.ts";
-import { formatAddress } from "../../../base/address.ts";
 import { experimentArgs } from "../../../compare/cli/format_experiment.ts";
+import { commandLine } from "../../../os/shell_quote.ts";
 import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
 import type { Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";

@@ -1,13 +1,9 @@
-/**
- * Runs `mpcomm deploy`.
- *
- * @module
- */
+/** Runs `mpcomm deploy`. */
 
+import { formatAddress } from "../../../base/address.ts";
 import { EXIT_FAILURE } from "../../../cli/exit_codes.ts";
 import { catchSignals } from "../../../cli/signals.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { formatAddress } from "../../../base/address.ts";
 import { checkSenders } from "../../../compare/cli/experiment_options.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
 import { createClaim } from "../../host/deploy/claims.ts";

@@ -1,7 +1,7 @@
 /** Stores the results of remote runs in local folders. */
 
-import { collect } from "../../host/child_output.ts";
 import { startProgram } from "../../../os/subprocess.ts";
+import { collect } from "../../host/child_output.ts";
 
 /**
  * Creates the results folder of a run, renaming it into place once it is complete.

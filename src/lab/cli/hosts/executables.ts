@@ -1,10 +1,10 @@
 /** Finds the release executables to install on other machines. */
 
-import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import { parseRows } from "../../../cli/config_files/rows.ts";
+import { inputError, UsageError } from "../../../cli/exit_codes.ts";
+import { ownVariable } from "../../../os/environment.ts";
 import { fileReason, readTextFile } from "../../../os/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
-import { ownVariable } from "../../../os/environment.ts";
 
 const MAX_CHECKSUMS_BYTES = 2 ** 20;
 

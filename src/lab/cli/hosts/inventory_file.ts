@@ -10,16 +10,16 @@
  * See `typed_files` for the other accepted formats.
  */
 
+import { type Address, formatAddress, isUnspecified } from "../../../base/address.ts";
+import { readEntries, type Warn } from "../../../cli/config_files/config_file.ts";
+import { type Entry, FileSchema } from "../../../cli/config_files/file_schema.ts";
 import { inputError } from "../../../cli/exit_codes.ts";
 import { quote } from "../../../cli/quote.ts";
 import { checkTopologyRereadable, loadTopology } from "../../../cli/topology_file.ts";
-import { type Entry, FileSchema } from "../../../cli/config_files/file_schema.ts";
-import { readEntries, type Warn } from "../../../cli/config_files/config_file.ts";
 import { parseAddress } from "../../../cli/values/address.ts";
 import { parseName } from "../../../cli/values/keywords.ts";
-import { inContext, readTextFile } from "../../../os/files.ts";
 import { knownRegion } from "../../../net/emulation/topology.ts";
-import { type Address, formatAddress, isUnspecified } from "../../../base/address.ts";
+import { inContext, readTextFile } from "../../../os/files.ts";
 import { type Role, ROLES } from "../../protocol/messages.ts";
 
 /** One line of an inventory. */

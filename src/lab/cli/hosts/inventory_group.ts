@@ -1,17 +1,17 @@
 /** Starts the manager and the peers on the hosts of an inventory. */
 
+import { type Address, formatAddress, wildcardHostFor } from "../../../base/address.ts";
+import { plural } from "../../../base/plural.ts";
+import type { ProcessId } from "../../../base/process.ts";
 import { nameList } from "../../../cli/quote.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../net/emulation/topologies.ts";
 import { shellQuote } from "../../../os/shell_quote.ts";
-import { type Address, formatAddress, wildcardHostFor } from "../../../base/address.ts";
-import { plural } from "../../../base/plural.ts";
-import type { ProcessId } from "../../../base/process.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
 import { explainTooOld, type RemoteLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import type { LabOptions } from "../lab_options.ts";
 import { linkOverride } from "../lab_experiment.ts";
+import type { LabOptions } from "../lab_options.ts";
 import { forEachHost } from "./host_failures.ts";
 import type { Inventory } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";

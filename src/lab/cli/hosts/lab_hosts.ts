@@ -1,7 +1,9 @@
 /** Connects to the hosts of an inventory and installs mpcomm on them. */
 
-import { pause } from "../../../os/pause.ts";
 import type { Millis } from "../../../base/process.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { makeSocketFolder } from "../../../os/files.ts";
+import { pause } from "../../../os/pause.ts";
 import {
   type Executable,
   installFromCache,
@@ -10,15 +12,13 @@ import {
   verifyExecutable,
 } from "../../host/remote_executable.ts";
 import type { RemoteLauncher } from "../../host/remote_launcher.ts";
-import { mayBeBooting } from "../../host/ssh/ssh_errors.ts";
 import { detectSsh, lookUpAlias } from "../../host/ssh/ssh_args.ts";
+import { mayBeBooting } from "../../host/ssh/ssh_errors.ts";
 import { SshHost, type SshOptions } from "../../host/ssh/ssh_host.ts";
+import type { LabOptions } from "../lab_options.ts";
 import type { Executables } from "./executables.ts";
 import { collectFailures, forEachHost, HostFailures } from "./host_failures.ts";
-import type { LabOptions } from "../lab_options.ts";
 import type { InventoryHost } from "./inventory_file.ts";
-import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { makeSocketFolder } from "../../../os/files.ts";
 
 /** The length of a control socket's name, including the suffix that ssh adds. */
 const SOCKET_NAME_BYTES = 22;

@@ -3,8 +3,8 @@
  * use.
  */
 
-import { shellQuote } from "../../../os/shell_quote.ts";
 import { isLoopback } from "../../../base/address.ts";
+import { shellQuote } from "../../../os/shell_quote.ts";
 import { forEachHost } from "./host_failures.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";

@@ -2,11 +2,11 @@
  * Keeps a lab's remote processes running across lost connections, and notifies the user of them.
  */
 
-import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { Millis } from "../../../base/process.ts";
-import { SupervisedHost } from "../../host/supervisor/supervised_host.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { RemoteLauncher } from "../../host/remote_launcher.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
+import { SupervisedHost } from "../../host/supervisor/supervised_host.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 

@@ -1,7 +1,7 @@
 /** Forwards the live page of a remote comparison server to this machine. */
 
-import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import type { Address } from "../../../base/address.ts";
+import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import { listenError } from "../../../net/tcp_errors.ts";
 import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 

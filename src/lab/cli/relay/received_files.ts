@@ -7,9 +7,9 @@
 import { REPORT_NAME } from "../../../cli/lab_relay.ts";
 import { quote } from "../../../cli/quote.ts";
 import { writeFully } from "../../../cli/terminal/write_fully.ts";
-import { fileReason, overwrite, writeChunks } from "../../../os/files.ts";
 import { FACTS_FILE } from "../../../multicast/host/log_directory.ts";
 import { beginRun, finishRun, isWrittenFile } from "../../../multicast/host/run_folder.ts";
+import { fileReason, overwrite, writeChunks } from "../../../os/files.ts";
 
 /** The files that the user requested. */
 export interface RequestedFiles {

@@ -1,12 +1,12 @@
 /** Queries a host for free disk space, ssh session limits and the owners of ports. */
 
 import { shellQuote } from "../../../os/shell_quote.ts";
-import { closeInput } from "../launcher.ts";
 import { collect, findLine } from "../child_output.ts";
 import { FOLDER } from "../deploy/deployed_scripts.ts";
+import { closeInput } from "../launcher.ts";
+import type { SshHost } from "../ssh/ssh_host.ts";
 import { SUPERVISOR_FOLDER } from "../supervisor/supervisor.ts";
 import type { ProbePort } from "./probe_messages.ts";
-import type { SshHost } from "../ssh/ssh_host.ts";
 
 const BYTES_PER_KB = 1024;
 

@@ -3,9 +3,9 @@
  * regardless of the number of paths.
  */
 
+import type { Millis } from "../../../base/process.ts";
 import { skipPreamble } from "../../../net/relay_frames.ts";
 import { pause } from "../../../os/pause.ts";
-import type { Millis } from "../../../base/process.ts";
 import type { Path, PathUpdate } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";

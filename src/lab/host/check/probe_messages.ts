@@ -1,8 +1,4 @@
-/**
- * The messages between the lab and its probes: JSON lines on the probe's stdin and stdout.
- *
- * @module
- */
+/** The messages between the lab and its probes: JSON lines on the probe's stdin and stdout. */
 
 import type { Address } from "../../../base/address.ts";
 import type { PathUpdate, Transport } from "../../protocol/messages.ts";

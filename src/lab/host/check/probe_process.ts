@@ -3,13 +3,13 @@
  * of the other hosts, and reports what arrives. It exits at the end of its input.
  */
 
-import { PATH_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
-import { pause } from "../../../os/pause.ts";
-import { isIPv6, resolveHost } from "../../../net/resolve.ts";
 import type { Millis } from "../../../base/process.ts";
-import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
 import type { DatagramSeal } from "../../../codec/encryption/datagram_seal.ts";
+import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../codec/encryption/envelope.ts";
 import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram.ts";
+import { PATH_DATAGRAM_BYTES } from "../../../net/datagram_sizes.ts";
+import { isIPv6, resolveHost } from "../../../net/resolve.ts";
+import { pause } from "../../../os/pause.ts";
 import type { Outcome } from "../../protocol/messages.ts";
 import { readLines } from "../child_output.ts";
 import type {

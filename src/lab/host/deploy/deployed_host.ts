@@ -12,8 +12,8 @@
  */
 
 import { skipPreamble } from "../../../net/relay_frames.ts";
-import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
 import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
+import { commandLine, shellQuote } from "../../../os/shell_quote.ts";
 import { closeInput, writeText } from "../launcher.ts";
 import { rethrowWithHint } from "../remote_executable.ts";
 import { type RemoteExecutable, type RemoteLauncher, SECRET_OPTION } from "../remote_launcher.ts";

@@ -1,13 +1,9 @@
-/**
- * The shell scripts of {@linkcode DeployedHost}.
- *
- * @module
- */
+/** The shell scripts of {@linkcode DeployedHost}. */
 
 import { RELAY_MARK } from "../../../net/relay_frames.ts";
+import { SECURE_FOLDER } from "../../../os/secure_folder.ts";
 import { ROLES } from "../../protocol/messages.ts";
 import { DETACH } from "../ssh/ssh_args.ts";
-import { SECURE_FOLDER } from "../../../os/secure_folder.ts";
 
 /** The name of the deployment folder in the user's home folder. */
 export const FOLDER = "mpcomm-deploy";
@@ -143,8 +139,10 @@ for role in ${ROLES.join(" ")}; do
   [ "$role" != compare ] || rm -rf out run/fate
 done`;
 
-/** Prints a run's output from beginning to end, and exits with its exit code. It polls only once a
- * second, so as not to disturb the measurement. */
+/**
+ * Prints a run's output from beginning to end, and exits with its exit code. It polls only once a
+ * second, so as not to disturb the measurement.
+ */
 export const FOLLOW_SCRIPT = `runs compare || pid=
 echo '${RELAY_MARK}'
 echo '${RELAY_MARK}' >&2

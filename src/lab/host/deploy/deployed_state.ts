@@ -1,7 +1,7 @@
 /** Parses the state of the deployment on a host. */
 
-import { SECRET_OPTION } from "../remote_launcher.ts";
 import { ROLES } from "../../protocol/messages.ts";
+import { SECRET_OPTION } from "../remote_launcher.ts";
 
 /** The latest run of a comparison server. */
 export interface DeployedRun {

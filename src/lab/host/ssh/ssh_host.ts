@@ -5,15 +5,15 @@
  * process runs a remote script that waits for the end of its input.
  */
 
-import { pause } from "../../../os/pause.ts";
-import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
 import type { Millis } from "../../../base/process.ts";
+import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
+import { pause } from "../../../os/pause.ts";
+import { startProgram } from "../../../os/subprocess.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";
 import { closeInput, signalChild, waitOrKill } from "../launcher.ts";
-import { SshPorts } from "./ssh_ports.ts";
-import { explainSshError, SSH_FAILED } from "./ssh_errors.ts";
 import { remoteCommand } from "./ssh_args.ts";
-import { startProgram } from "../../../os/subprocess.ts";
+import { explainSshError, SSH_FAILED } from "./ssh_errors.ts";
+import { SshPorts } from "./ssh_ports.ts";
 
 export interface SshOptions {
   /** A configuration file to use instead of the user's, if any. */

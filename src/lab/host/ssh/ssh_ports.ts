@@ -1,9 +1,9 @@
 /** Probes and forwards a host's loopback ports through the master connection. */
 
+import { startProgram } from "../../../os/subprocess.ts";
 import { collect, lastLine } from "../child_output.ts";
 import { waitOrKill } from "../launcher.ts";
 import { SSH_FAILED } from "./ssh_errors.ts";
-import { startProgram } from "../../../os/subprocess.ts";
 
 /** The timeout for a control request. */
 const CONTROL_TIMEOUT_MS = 5000;

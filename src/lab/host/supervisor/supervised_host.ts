@@ -3,19 +3,19 @@
  * remote side.
  */
 
-import { pause, waitAtMost } from "../../../os/pause.ts";
-import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
 import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
+import { OWN_HOST_VARIABLE } from "../../../net/tcp_client.ts";
+import { pause, waitAtMost } from "../../../os/pause.ts";
 import { collect, findLine, lastLine } from "../child_output.ts";
 import { closeInput, forwardInterrupt, writeText } from "../launcher.ts";
 import { execScript, type RemoteLauncher, SECRET_OPTION } from "../remote_launcher.ts";
-import { FOLDER_MARK, followScript, INPUT_FDS, resumeScript, startScript } from "./supervisor.ts";
 import {
   type ConnectionSource,
   type SupervisedConnection,
   SupervisedProcess,
 } from "./supervised_process.ts";
+import { FOLDER_MARK, followScript, INPUT_FDS, resumeScript, startScript } from "./supervisor.ts";
 
 /**
  * The heartbeat interval. It is shortened if fewer than `MIN_HEARTBEATS` would fit in the timeout.

@@ -6,8 +6,8 @@
 import { RELAY_MARK, skipPreamble } from "../../../net/relay_frames.ts";
 import { lastLine, readLines } from "../child_output.ts";
 import { closeInput, type LabChild, writeBytes } from "../launcher.ts";
-import type { SshHost } from "../ssh/ssh_host.ts";
 import { SSH_FAILED } from "../ssh/ssh_errors.ts";
+import type { SshHost } from "../ssh/ssh_host.ts";
 import { END_MARK, SUPERVISOR_GONE } from "./supervisor.ts";
 
 /** The exit code reported for a process that was abandoned before it exited. */

@@ -6,30 +6,30 @@
 
 import { RetryTimer } from "../../../base/backoff.ts";
 import type { Millis } from "../../../base/process.ts";
+import { FAILURE_TIMEOUT_MS } from "../views/failure_detector.ts";
 import {
   collectGroupStats,
   EMPTY_GROUP_STATS,
   type GroupCounts,
   type GroupStats,
 } from "../views/group_stats.ts";
+import { hasSameAddress, isSameMember, type Member, positionOf, type View } from "../views/view.ts";
+import { isForwarded, type ViewMessage, type ViewMessageBody } from "../views/view_messages.ts";
 import {
   type ViewSyncEvent,
   ViewSyncGroup,
   type ViewSyncOutbox,
 } from "../views/view_sync_group.ts";
-import { FAILURE_TIMEOUT_MS } from "../views/failure_detector.ts";
-import { hasSameAddress, isSameMember, type Member, positionOf, type View } from "../views/view.ts";
-import { isForwarded, type ViewMessage, type ViewMessageBody } from "../views/view_messages.ts";
-import type { Roster } from "./roster.ts";
 import { Bootstrap } from "./bootstrap.ts";
+import type { EventNotifier } from "./event_notifier.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { Removal } from "./group_status.ts";
 import { NameConflicts } from "./name_conflicts.ts";
-import { Recovery } from "./recovery.ts";
-import { isSmaller, type Side, yieldDelayMs } from "./split_brain.ts";
 import type { Awaited, Contact } from "./named_group_events.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
-import type { EventNotifier } from "./event_notifier.ts";
+import { Recovery } from "./recovery.ts";
+import type { Roster } from "./roster.ts";
+import { isSmaller, type Side, yieldDelayMs } from "./split_brain.ts";
 import { Streaks } from "./streaks.ts";
 
 /** How often a group's first member announces the group, in order to find a second one. */

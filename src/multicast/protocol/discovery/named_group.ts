@@ -19,17 +19,17 @@ import type { Millis } from "../../../base/process.ts";
 import type { Frame } from "../frame.ts";
 import { SendQueue } from "../send_queue.ts";
 import { EMPTY_GROUP_STATS, type GroupStats } from "../views/group_stats.ts";
-import type { ViewSyncEvent, ViewSyncGroup } from "../views/view_sync_group.ts";
 import type { Member, View } from "../views/view.ts";
 import type { ViewMessage } from "../views/view_messages.ts";
+import type { ViewSyncEvent, ViewSyncGroup } from "../views/view_sync_group.ts";
 import type { Application } from "./application.ts";
-import { Roster } from "./roster.ts";
+import { EventNotifier } from "./event_notifier.ts";
 import { describeLosses, GracefulLeave } from "./graceful_leave.ts";
 import { GroupDiscovery } from "./group_discovery.ts";
 import type { GroupStatus, Removal } from "./group_status.ts";
 import type { Contact, Presence } from "./named_group_events.ts";
 import type { NamedGroupOptions, NamedGroupOutbox } from "./named_group_options.ts";
-import { EventNotifier } from "./event_notifier.ts";
+import { Roster } from "./roster.ts";
 
 /** How often to check the timeouts of discovery and leaving, while any of them is running. */
 const POLL_INTERVAL_MS: Millis = 100;

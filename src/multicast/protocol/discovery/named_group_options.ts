@@ -2,9 +2,9 @@
 
 import type { Millis } from "../../../base/process.ts";
 import type { Random } from "../../../base/random.ts";
-import type { ViewSyncOutbox } from "../views/view_sync_group.ts";
-import type { ViewOptions } from "../views/view_options.ts";
 import type { Member } from "../views/view.ts";
+import type { ViewOptions } from "../views/view_options.ts";
+import type { ViewSyncOutbox } from "../views/view_sync_group.ts";
 
 /** The properties of the network that a host may know. */
 export type PathHints = Pick<

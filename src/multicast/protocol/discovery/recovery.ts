@@ -52,9 +52,11 @@ export class Recovery {
     return successors.length > 0;
   }
 
-  /** Whether the survivors of a view may decide the next one, all others being dead.
+  /**
+   * Whether the survivors of a view may decide the next one, all others being dead.
    *
-   * @param view The number of the view. */
+   * @param view The number of the view.
+   */
   mayContinue(minority: Minority, view: number, joiners: readonly Member[], now: Millis): boolean {
     const { survivors, dead, deadAfterGap } = minority;
     if (this.#bootstrap.isOutdated(view, joiners)) return false;

@@ -3,8 +3,8 @@
  * unreachable ones.
  */
 
-import type { Departed } from "../views/view_sync_outbox.ts";
 import type { Member, MemberPath } from "../views/view.ts";
+import type { Departed } from "../views/view_sync_outbox.ts";
 import type { Contact, FormerMember, NamedGroupEvent, Presence } from "./named_group_events.ts";
 
 /** The difference between two consecutive views. */

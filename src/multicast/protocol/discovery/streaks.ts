@@ -2,8 +2,10 @@
 
 import type { Millis } from "../../../base/process.ts";
 
-/** A streak ends when it isn't observed for this long. The messages behind it repeat at least once a
- * second, so a few may be lost. */
+/**
+ * A streak ends when it isn't observed for this long. The messages behind it repeat at least once a
+ * second, so a few may be lost.
+ */
 const MAX_GAP_MS: Millis = 5000;
 
 const MAX_STREAKS = 1000;

@@ -16,10 +16,10 @@
  * messages that are multicast with no delivery in between share one vector.
  */
 
-import { SegmentKind } from "../frame.ts";
-import { ORDER_COVERAGE } from "../coverage.ts";
-import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import type { ProcessId } from "../../../base/process.ts";
+import { ORDER_COVERAGE } from "../coverage.ts";
+import { SegmentKind } from "../frame.ts";
+import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import { SegmentQueue } from "./holdback_queue.ts";
 import { VectorClock } from "./logical_clocks.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";

@@ -1,8 +1,6 @@
 /**
  * Logical clocks: Lamport's of 1978 ("Time, Clocks, and the Ordering of Events in a Distributed
  * System", Communications of the ACM 21(7)), and vector clocks (Fidge 1988; Mattern 1989).
- *
- * @module
  */
 
 import type { ProcessId } from "../../../base/process.ts";

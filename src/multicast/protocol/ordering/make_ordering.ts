@@ -1,8 +1,4 @@
-/**
- * Maps the name of a delivery order to its implementation.
- *
- * @module
- */
+/** Maps the name of a delivery order to its implementation. */
 
 import type { Order } from "../../../base/process.ts";
 import { CausalOrdering } from "./causal.ts";

@@ -1,7 +1,7 @@
 /** The interface of a delivery order, which decides when a received segment may be delivered. */
 
-import type { AckMatrix } from "../ack_matrix.ts";
 import type { ProcessId } from "../../../base/process.ts";
+import type { AckMatrix } from "../ack_matrix.ts";
 import type { SegmentHandler } from "../transport/incoming_stream.ts";
 import type { ReliableMulticast } from "../transport/reliable_multicast.ts";
 

@@ -26,10 +26,10 @@
  * no other will.
  */
 
-import { SegmentKind } from "../frame.ts";
-import { ORDER_COVERAGE } from "../coverage.ts";
-import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import type { ProcessId } from "../../../base/process.ts";
+import { ORDER_COVERAGE } from "../coverage.ts";
+import { SegmentKind } from "../frame.ts";
+import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import { SegmentQueue } from "./holdback_queue.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
 

@@ -10,9 +10,9 @@
  * This is what a program gets from plain UDP, and the baseline that the orders are compared with.
  */
 
-import { concatBytes, splitIntoFragments } from "../fragmentation.ts";
-import { ORDER_COVERAGE } from "../coverage.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
+import { ORDER_COVERAGE } from "../coverage.ts";
+import { concatBytes, splitIntoFragments } from "../fragmentation.ts";
 import { Frame, FrameKind, type GroupOutbox, MAX_MESSAGE_BYTES } from "../frame.ts";
 
 /** The maximum number of incomplete messages per sender. The oldest is evicted. */

@@ -17,8 +17,8 @@ import type { Millis } from "../../../base/process.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import { Cubic } from "./cubic.ts";
 import { MIN_RATE_LIMIT, RATE_LIMIT_TTL_MS } from "./flow_control.ts";
-import { WindowedMin } from "./windowed_min.ts";
 import { MIN_QUEUE_DELAY_MS, QueueDelaySamples } from "./queue_delay.ts";
+import { WindowedMin } from "./windowed_min.ts";
 
 /** A stream saturates a path if the path limits it for more consecutive rounds than this. */
 const SATURATED_ROUNDS = 8;

@@ -5,10 +5,10 @@
  * all senders.
  */
 
-import { sum } from "../../../base/sum.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import { SEGMENT_OVERHEAD_BYTES } from "./datagram_packer.ts";
+import { sum } from "../../../base/sum.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
+import { SEGMENT_OVERHEAD_BYTES } from "./datagram_packer.ts";
 
 /**
  * The delay is measured at this interval if enough bytes have arrived. A probe times out

@@ -3,9 +3,9 @@
  * missing segments with negative acknowledgements (NACKs).
  */
 
+import type { Millis, ProcessId } from "../../../base/process.ts";
 import { BUFFER_COVERAGE, TRANSPORT_COVERAGE } from "../coverage.ts";
 import type { GroupLimits } from "../limits.ts";
-import type { Millis, ProcessId } from "../../../base/process.ts";
 import { isWorthSecondCopy, SECOND_COPY_DELAY_MS } from "./recent_repairs.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";

@@ -1,7 +1,7 @@
 /** The transport's state for one other member. */
 
-import type { IncomingStream } from "./incoming_stream.ts";
 import type { Millis } from "../../../base/process.ts";
+import type { IncomingStream } from "./incoming_stream.ts";
 import { RecentRepairs } from "./recent_repairs.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 

@@ -20,23 +20,23 @@
  * work that is due, and `deadline` says when to call it next.
  */
 
-import { PathMtuDiscovery } from "./path_mtu.ts";
-import { ReceiveRateLimiter } from "./flow_control.ts";
-import { IncomingStream, type SegmentHandler } from "./incoming_stream.ts";
-import type { AckMatrix } from "../ack_matrix.ts";
-import { MemberLink } from "./member_link.ts";
-import { RttEstimator } from "./rtt_estimator.ts";
-import { RttSampler } from "./rtt_sampler.ts";
-import { OutgoingStream } from "./outgoing_stream.ts";
-import { FecSender, LossReporter } from "./fec.ts";
-import { type RepairOutbox, Retransmitter } from "./retransmitter.ts";
-import type { RetainedSegments } from "./retained_segments.ts";
 import type { PathState } from "../../../base/path_state.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
+import type { AckMatrix } from "../ack_matrix.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
 import { GROUP_LIMITS, type PathOptions } from "../limits.ts";
 import { AckTimer, ImmediateAckPolicy } from "./delayed_acks.ts";
-import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
+import { FecSender, LossReporter } from "./fec.ts";
+import { ReceiveRateLimiter } from "./flow_control.ts";
+import { IncomingStream, type SegmentHandler } from "./incoming_stream.ts";
+import { MemberLink } from "./member_link.ts";
+import { OutgoingStream } from "./outgoing_stream.ts";
+import { PathMtuDiscovery } from "./path_mtu.ts";
+import type { RetainedSegments } from "./retained_segments.ts";
+import { type RepairOutbox, Retransmitter } from "./retransmitter.ts";
+import { RttEstimator } from "./rtt_estimator.ts";
+import { RttSampler } from "./rtt_sampler.ts";
 
 /**
  * Queue slots reserved for `order` segments: enough for the positions of 200 processes, at 32 per

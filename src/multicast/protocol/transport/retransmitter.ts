@@ -4,12 +4,12 @@
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
-import { type Frame, FrameFlag } from "../frame.ts";
 import { TRANSPORT_COVERAGE } from "../coverage.ts";
+import { type Frame, FrameFlag } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
-import type { PathMtuDiscovery } from "./path_mtu.ts";
 import type { MemberLink } from "./member_link.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
+import type { PathMtuDiscovery } from "./path_mtu.ts";
 import { isWorthSecondCopy } from "./recent_repairs.ts";
 
 /**

@@ -1,8 +1,6 @@
 /**
  * Round-trip estimation: the estimator of Jacobson 1988 ("Congestion Avoidance and Control",
  * appendix A), with the constants of RFC 6298 and a far lower minimum.
- *
- * @module
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -12,8 +10,10 @@ import { WindowedMin } from "./windowed_min.ts";
 /** Assumed before the first measurement. */
 const INITIAL_MS = 200;
 
-/** The shortest retransmission timeout. A host's timers tick once a millisecond; below two ticks a
- * retransmission would race the acknowledgement on any local network. */
+/**
+ * The shortest retransmission timeout. A host's timers tick once a millisecond; below two ticks a
+ * retransmission would race the acknowledgement on any local network.
+ */
 const MIN_TIMEOUT_MS = 2;
 
 /** The maximum retransmission timeout after backoff, except on a slower path. */

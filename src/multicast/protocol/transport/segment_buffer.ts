@@ -17,8 +17,10 @@ export class SegmentBuffer {
     this.#maxCapacity = maxCapacity;
   }
 
-  /** Stores segment `seq`. The caller keeps all stored numbers within `first` to `first +
-   * maxCapacity - 1`, where `first` is the lowest still needed. */
+  /**
+   * Stores segment `seq`. The caller keeps all stored numbers within `first` to `first +
+   * maxCapacity - 1`, where `first` is the lowest still needed.
+   */
   put(first: number, seq: number, time: number, kind: number, payload: Uint8Array): void {
     if (seq - first > this.#mask) this.#grow(first, seq);
     const i = seq & this.#mask;

@@ -6,13 +6,13 @@
  * each message only once.
  */
 
-import { sum } from "../../../base/sum.ts";
 import type { Millis } from "../../../base/process.ts";
+import { sum } from "../../../base/sum.ts";
 import { SendQueue } from "../send_queue.ts";
-import type { ViewSyncOutbox } from "./view_sync_outbox.ts";
 import type { GroupState } from "./transfer_encoding.ts";
 import type { View } from "./view.ts";
 import type { ViewOutbox, ViewProcess, ViewStart } from "./view_process.ts";
+import type { ViewSyncOutbox } from "./view_sync_outbox.ts";
 
 /** Message counts over all views, by sender ID. */
 class MessageCounts {

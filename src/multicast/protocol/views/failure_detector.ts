@@ -150,8 +150,10 @@ export class FailureDetector {
     return this.#peers[p]!.isDead;
   }
 
-  /** The members whose death was proven only long after this one had lost contact. They may have gone on
-   * without it in between. */
+  /**
+   * The members whose death was proven only long after this one had lost contact. They may have gone on
+   * without it in between.
+   */
   get deadAfterGap(): ProcessId[] {
     return this.#select(({ isDead, diedInContact }) => isDead && !diedInContact);
   }

@@ -1,7 +1,7 @@
 /** Statistics of a process in its group, for metrics and reports. */
 
-import type { ViewSyncGroup } from "./view_sync_group.ts";
 import type { MemberPath } from "./view.ts";
+import type { ViewSyncGroup } from "./view_sync_group.ts";
 
 /** Cumulative counters. */
 export interface GroupCounts {

@@ -17,8 +17,10 @@ const SEGMENT_HEADER_BYTES = 9;
 export interface GroupState {
   /** The number of delivered messages of each process, by ID. */
   readonly delivered: ReadonlyMap<number, number>;
-  /** The counts that are higher in the application's state: in `fifo` and `causal` order, a provider may
-   * have delivered messages before it was excluded that the group will deliver only later. */
+  /**
+   * The counts that are higher in the application's state: in `fifo` and `causal` order, a provider may
+   * have delivered messages before it was excluded that the group will deliver only later.
+   */
   readonly ahead?: ReadonlyMap<number, number>;
   /** The application's serialized state. */
   readonly application: Uint8Array;

@@ -17,14 +17,14 @@
  * survivor has delivered, and no member delivers more afterwards.
  */
 
-import { sum } from "../../../base/sum.ts";
-import { RetryTimer } from "../../../base/backoff.ts";
 import { assert } from "../../../base/assert.ts";
+import { RetryTimer } from "../../../base/backoff.ts";
 import type { Millis, ProcessId } from "../../../base/process.ts";
+import { sum } from "../../../base/sum.ts";
 import { MAX_GROUP_SIZE } from "../frame.ts";
-import { hasBrokenLink } from "./view_proposal.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
 import type { Accepted, Frozen, ViewMessageBody } from "./view_messages.ts";
+import { hasBrokenLink } from "./view_proposal.ts";
 
 /** The state that a member reports when it freezes. */
 export type FrozenState = Pick<Frozen, "held" | "time" | "unheard" | "hasState">;

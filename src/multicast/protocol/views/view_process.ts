@@ -6,12 +6,11 @@
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
-import { FailureDetector, FIRST_HEARTBEAT_MS } from "./failure_detector.ts";
-import type { JoinRequests } from "./join_requests.ts";
-import { Flush } from "./flush.ts";
-import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
-import { StateTransfers } from "./state_transfers.ts";
 import { CoordinatorTimer } from "./coordinator_timer.ts";
+import { FailureDetector, FIRST_HEARTBEAT_MS } from "./failure_detector.ts";
+import { Flush } from "./flush.ts";
+import type { JoinRequests } from "./join_requests.ts";
+import { StateTransfers } from "./state_transfers.ts";
 import { deliveredByPosition, type GroupState } from "./transfer_encoding.ts";
 import {
   isQuorum,
@@ -21,6 +20,7 @@ import {
   type View,
   viewRunNumber,
 } from "./view.ts";
+import { coordinatorOf, type FrozenState, ViewChange } from "./view_change.ts";
 import type { ViewMessageBody } from "./view_messages.ts";
 import type { Minority, ViewOptions, ViewParts } from "./view_options.ts";
 

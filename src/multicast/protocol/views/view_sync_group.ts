@@ -21,10 +21,9 @@
 import { assert } from "../../../base/assert.ts";
 import type { Millis } from "../../../base/process.ts";
 import type { Frame, ProcessPhase as Phase } from "../frame.ts";
-import { JoinClient } from "./join_client.ts";
-import { EndedViews } from "./ended_views.ts";
-import { type Departed, listDepartures, type ViewSyncOutbox } from "./view_sync_outbox.ts";
 import { CrossViewMessages } from "./cross_view_messages.ts";
+import { EndedViews } from "./ended_views.ts";
+import { JoinClient } from "./join_client.ts";
 import { JoinRequests } from "./join_requests.ts";
 import type { GroupState } from "./transfer_encoding.ts";
 import {
@@ -38,8 +37,9 @@ import {
   type View,
 } from "./view.ts";
 import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
-import { type ViewOutbox, ViewProcess } from "./view_process.ts";
 import { type Minority, VIEW_PARTS, type ViewOptions } from "./view_options.ts";
+import { type ViewOutbox, ViewProcess } from "./view_process.ts";
+import { type Departed, listDepartures, type ViewSyncOutbox } from "./view_sync_outbox.ts";
 
 export type { ViewSyncEvent, ViewSyncOutbox } from "./view_sync_outbox.ts";
 

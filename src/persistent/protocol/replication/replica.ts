@@ -17,11 +17,11 @@
 
 import { type Address, formatAddress } from "../../../base/address.ts";
 import type { Millis } from "../../../base/process.ts";
-import { ReconnectBackoff } from "../reconnect_backoff.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
 import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import type { CoordinatorOutbox } from "../message_log.ts";
 import { describeRange } from "../messages.ts";
+import { ReconnectBackoff } from "../reconnect_backoff.ts";
 import type { Deletion } from "../store_history.ts";
 import { latestTime } from "../td_rule.ts";
 import { type Leader, type Pong, UNKNOWN_STATE } from "./entries.ts";
@@ -30,9 +30,9 @@ import { GroupClock } from "./group_clock.ts";
 import type { Ledger } from "./ledger.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "./limits.ts";
 import { ReplicatedLog } from "./replicated_log.ts";
+import { type MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
 import { type Salvage, StoreReader } from "./store_reader.ts";
 import { type LastFull, releaseReserve, StoreSpace } from "./store_space.ts";
-import { type MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
 import {
   attempt,
   type Call,

@@ -70,8 +70,10 @@ export interface LastFull {
 /** Another coordinator has taken over, or the stream has lost its tail. */
 export class Superseded extends StreamFailure {}
 
-/** Appends the entries of one term, and accounts for their space. Its tasks run during turns, and throw
- * {@linkcode Superseded} if an entry is refused. */
+/**
+ * Appends the entries of one term, and accounts for their space. Its tasks run during turns, and throw
+ * {@linkcode Superseded} if an entry is refused.
+ */
 export class StoreSpace {
   readonly #context: StreamContext;
   readonly #ledger: Ledger;

@@ -96,9 +96,11 @@ export function* attempt<Type extends keyof Calls>(
   return outcome as Calls[Type]["outcome"] | StreamFailure;
 }
 
-/** Makes a call.
+/**
+ * Makes a call.
  *
- * @throws {StreamFailure} If it fails. */
+ * @throws {StreamFailure} If it fails.
+ */
 export function* call<Type extends keyof Calls>(
   type: Type,
   args: Calls[Type]["args"] & object,

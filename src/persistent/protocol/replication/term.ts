@@ -13,8 +13,8 @@ import { REPLICATION_COVERAGE_POINTS } from "../coverage.ts";
 import { describeRange, type MemberId, type Request, startsSession } from "../messages.ts";
 import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
-import { spaceFor, Superseded } from "./store_space.ts";
 import type { MaintenanceContext, StoreMaintenance } from "./store_maintenance.ts";
+import { spaceFor, Superseded } from "./store_space.ts";
 import { call, catchFailure, type Task } from "./tasks.ts";
 
 export interface TermContext extends MaintenanceContext {

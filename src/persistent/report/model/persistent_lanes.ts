@@ -3,13 +3,7 @@
  * participants. Doesn't use the DOM.
  */
 
-import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
-import {
-  type LocatedViolation,
-  locateViolations,
-  violationMarks,
-  violationRules,
-} from "../../../report/model/lanes/violation_marks.ts";
+import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
 import { otherFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
 import {
   bar,
@@ -18,7 +12,13 @@ import {
   type LaneLine,
   type LaneMark,
 } from "../../../report/model/lanes/lane_items.ts";
-import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
+import {
+  type LocatedViolation,
+  locateViolations,
+  violationMarks,
+  violationRules,
+} from "../../../report/model/lanes/violation_marks.ts";
+import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
 /** The name of the top lane. */
 export const COORDINATOR = "coordinator";

@@ -5,11 +5,12 @@
 
 import { plural } from "../../../base/plural.ts";
 import { formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
-import { h, sectionElement } from "../../../report/page/elements.ts";
 import { type Chart, dataTable } from "../../../report/page/chart.ts";
+import { h, sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
 import { createDropdown, type Dropdown } from "../../../report/page/simulated/dropdown.ts";
 import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
 import {
   createLegend,
   violationLegend,
@@ -17,7 +18,6 @@ import {
 } from "../../../report/page/simulated/legend.ts";
 import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
 import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
 import { COORDINATOR, persistentLanes, persistentViolations } from "../model/persistent_lanes.ts";
 import { persistentSteps } from "../model/persistent_steps.ts";

@@ -7,11 +7,11 @@ import type { Request } from "../../protocol/messages.ts";
 import type { StreamPosition } from "../../protocol/replication/entries.ts";
 import { EntryStream, type ReadResult } from "../../protocol/replication/entry_stream.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
-import { StoreSpace } from "../../protocol/replication/store_space.ts";
 import { StoreMaintenance } from "../../protocol/replication/store_maintenance.ts";
+import { StoreSpace } from "../../protocol/replication/store_space.ts";
 import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
-import type { PersistentBug } from "../planted_bug.ts";
 import { type PersistentFactories, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
+import type { PersistentBug } from "../planted_bug.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
 
 /** Each comment compares the correct behaviour with the bug. */

@@ -20,11 +20,11 @@ import {
   overriddenLimits,
   type PersistentSimulationOptions,
 } from "../persistent_simulation_options.ts";
+import { ObservedCoordinator } from "./observed_coordinator.ts";
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
 import { type Cluster, ServerConnection } from "./server_connection.ts";
 import { type Requester, SimulatedTerm, type TermProcess } from "./simulated_term.ts";
 import type { HeardTerm, TermTracker, TrackedTerm } from "./term_tracker.ts";
-import { ObservedCoordinator } from "./observed_coordinator.ts";
 
 /**
  * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less

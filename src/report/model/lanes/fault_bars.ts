@@ -1,8 +1,8 @@
 /** Converts faults to bars in timeline lanes. */
 
 import type { FaultSpan } from "../../../history/network_trace.ts";
-import { assignRows, bar, type LaneBar, type LaneRule } from "./lane_items.ts";
 import { formatAt } from "../formats.ts";
+import { assignRows, bar, type LaneBar, type LaneRule } from "./lane_items.ts";
 
 /** The label and style of a kind of fault. */
 interface FaultStyle {

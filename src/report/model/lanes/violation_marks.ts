@@ -2,8 +2,8 @@
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
 import type { ShownRun } from "../../simulated_run.ts";
-import type { LaneMark, LaneRule } from "./lane_items.ts";
 import { formatAt } from "../formats.ts";
+import type { LaneMark, LaneRule } from "./lane_items.ts";
 
 /** The fields of a message or rumor that are needed to locate a violation. */
 export interface SentMessage {

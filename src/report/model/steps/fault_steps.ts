@@ -2,8 +2,8 @@
 
 import type { FaultSpan, TracedFault } from "../../../history/network_trace.ts";
 import type { SimulatedRunReport } from "../../simulated_run.ts";
-import type { LocatedViolation } from "../lanes/violation_marks.ts";
 import { describeLinks } from "../lanes/fault_bars.ts";
+import type { LocatedViolation } from "../lanes/violation_marks.ts";
 import { sortByTime, type Step } from "./step.ts";
 
 type Fault = FaultSpan | TracedFault;

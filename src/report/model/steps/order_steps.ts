@@ -3,11 +3,10 @@
  * Doesn't use the DOM.
  */
 
-import { MULTICAST, RECEIVE } from "../../event_columns.ts";
 import { isDemanded } from "../../checked_properties.ts";
+import { MULTICAST, RECEIVE } from "../../event_columns.ts";
 import type { ReportedVerdict, ReportedView } from "../../report_data.ts";
 import type { Axis } from "../axis.ts";
-import { describeStart, describeView } from "../view_change_text.ts";
 import { NONE } from "../event_index.ts";
 import { eventHeadline, formatMillis } from "../event_text.ts";
 import { describeAffected } from "../fault_bands.ts";
@@ -15,6 +14,7 @@ import { type FlightLine, type FlightStyle, lineStart } from "../flight_lines.ts
 import type { LinkedView } from "../group_history.ts";
 import type { LaneLayout } from "../lane_layout.ts";
 import type { Scene } from "../scene.ts";
+import { describeStart, describeView } from "../view_change_text.ts";
 import { eventOfVerdict } from "../violation_events.ts";
 import { describeViolationStep, faultSteps } from "./fault_steps.ts";
 import { sortByTime, type Step } from "./step.ts";

@@ -1,8 +1,4 @@
-/**
- * The section with the space-time diagram of the selected run.
- *
- * @module
- */
+/** The section with the space-time diagram of the selected run. */
 
 import { h, sectionElement } from "../elements.ts";
 import { orderNames } from "../labels.ts";

@@ -3,8 +3,8 @@
  * of faults.
  */
 
-import { sumBy } from "../../../base/sum.ts";
 import { formatInteger } from "../../../base/plural.ts";
+import { sumBy } from "../../../base/sum.ts";
 import { isDemanded } from "../../checked_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";

@@ -1,8 +1,4 @@
-/**
- * The form that filters processes and messages.
- *
- * @module
- */
+/** The form that filters processes and messages. */
 
 import { MessageFilter } from "../../model/message_filter.ts";
 import { h } from "../elements.ts";

@@ -1,8 +1,4 @@
-/**
- * The content of one frame, which is all that the painters read.
- *
- * @module
- */
+/** The content of one frame, which is all that the painters read. */
 
 import type { Axis } from "../../model/axis.ts";
 import { type CausalCones, CONCURRENT } from "../../model/causal_cones.ts";

@@ -3,8 +3,6 @@
  *
  * Vertical swipes are left to the browser (`touch-action` in the style sheet), so that the page can
  * be scrolled over the diagram on a phone. Zoom libraries don't do that.
- *
- * @module
  */
 
 /** Receives gestures. Positions are in pixels from the plot's top left corner. */

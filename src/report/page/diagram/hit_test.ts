@@ -2,10 +2,10 @@
 
 import { NONE } from "../../model/event_index.ts";
 import { stackingOrder } from "../../model/event_navigation.ts";
+import { type Frame, isEventShown, xScale } from "./frame.ts";
+import type { MessageLine } from "./message_lines.ts";
 import { describeGroupAt } from "./paint_group.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
-import type { MessageLine } from "./message_lines.ts";
-import { type Frame, isEventShown, xScale } from "./frame.ts";
 
 /** The distances, in pixels, within which a mark and a line are hit. */
 const MARK_PX = 12;

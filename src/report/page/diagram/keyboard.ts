@@ -1,8 +1,4 @@
-/**
- * The keyboard commands of the diagram.
- *
- * @module
- */
+/** The keyboard commands of the diagram. */
 
 export type KeyCommand =
   | { readonly action: "pan"; readonly fraction: number }

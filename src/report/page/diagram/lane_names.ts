@@ -1,8 +1,4 @@
-/**
- * The names of the lanes, which stay visible to the left of the plot.
- *
- * @module
- */
+/** The names of the lanes, which stay visible to the left of the plot. */
 
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";

@@ -1,10 +1,10 @@
 /** The legend of the diagram. It lists only the symbols that occur in the run. */
 
 import { NONE } from "../../model/event_index.ts";
+import { EXTENT_SUFFIX } from "../../model/event_text.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
 import type { GroupHistory } from "../../model/group_history.ts";
 import type { HoldBackLane } from "../../model/hold_backs.ts";
-import { EXTENT_SUFFIX } from "../../model/event_text.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h, svgElement } from "../elements.ts";
 

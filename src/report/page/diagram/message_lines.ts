@@ -1,8 +1,4 @@
-/**
- * Computes which message lines to paint in the window, and where.
- *
- * @module
- */
+/** Computes which message lines to paint in the window, and where. */
 
 import { sumBy } from "../../../base/sum.ts";
 import { NONE } from "../../model/event_index.ts";

@@ -1,13 +1,11 @@
 /**
  * The overview below the diagram, which shows the whole run and the current window. The window can
  * be dragged, resized at its edges, and moved with the arrow keys.
- *
- * @module
  */
 
 import type { Viewport } from "../../model/viewport.ts";
-import { type Frame, isEventShown } from "./frame.ts";
 import { context2d, h } from "../elements.ts";
+import { type Frame, isEventShown } from "./frame.ts";
 
 const HEIGHT_PX = 40;
 /** The window is resized if grabbed within this distance from an edge. */

@@ -1,8 +1,4 @@
-/**
- * Paints the axis with its ticks, and the lanes.
- *
- * @module
- */
+/** Paints the axis with its ticks, and the lanes. */
 
 import { formatInteger } from "../../../base/plural.ts";
 import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";

@@ -5,9 +5,9 @@
 
 import { lineEnd, lineStart } from "../../model/flight_lines.ts";
 import { stepPosition } from "../../model/steps/order_steps.ts";
+import { type Frame, xScale } from "./frame.ts";
 import { flightLine } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
-import { type Frame, xScale } from "./frame.ts";
 
 /** The top of the line, below the axis labels. */
 const TOP_PX = 24;

@@ -1,8 +1,6 @@
 /**
  * Paints faults: pauses and crashes on their lanes, cut and blocked links above the lanes, and the
  * time when the network healed.
- *
- * @module
  */
 
 import type { FaultBand } from "../../model/fault_bands.ts";

@@ -19,8 +19,10 @@ const PITCH_MIN = 2;
 /** The dash and gap lengths of an undelivered message's bar, in pixels. */
 const STROKE = 7;
 const GAP = 4;
-/** The number of rows is rounded up to one of these, so that the scale doesn't change with every
- * movement. */
+/**
+ * The number of rows is rounded up to one of these, so that the scale doesn't change with every
+ * movement.
+ */
 const ROW_COUNTS = [4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024];
 
 /** The maximum number of bars, while the window moves and at rest. */
@@ -140,8 +142,10 @@ function dashedFill(
 
 const patterns = new Map<string, CanvasPattern | null>();
 
-/** Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its
- * violation. */
+/**
+ * Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its
+ * violation.
+ */
 function isRelated(
   { cones, related, scene: { index } }: Frame,
   process: number,

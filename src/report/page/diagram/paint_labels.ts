@@ -1,14 +1,10 @@
-/**
- * Paints the names of messages above their events, where there is room.
- *
- * @module
- */
+/** Paints the names of messages above their events, where there is room. */
 
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import { findLabelPosition, type Span } from "../../model/lane_layout.ts";
-import type { Palette } from "./palette.ts";
-import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import { FONT_SIZE_PX, type Frame, isDimmed, xScale } from "./frame.ts";
+import { isDense, type VisibleEvents } from "./paint_marks.ts";
+import type { Palette } from "./palette.ts";
 
 /** The distance of a name from its event, and the minimum distance between names. */
 const ABOVE_PX = 13;

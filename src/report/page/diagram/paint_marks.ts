@@ -2,16 +2,16 @@
  * Paints the events on their lanes: a disc for a multicast, a ring for a receipt and a diamond for
  * a delivery, in the sender's colour. If there are too many to tell apart, a silhouette shows their
  * density.
- *
- * @module
  */
 
 import { DELIVER, MULTICAST, RECEIVE } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
 import { DIM_OPACITY, type Frame, isDimmed, isEventShown, MARGIN_PX, xScale } from "./frame.ts";
 
-/** The mark of an immediate delivery, inside the disc of its multicast or the ring of its
- * receipt. */
+/**
+ * The mark of an immediate delivery, inside the disc of its multicast or the ring of its
+ * receipt.
+ */
 const NESTED_IN_DISC = 3;
 const NESTED_IN_RING = 4;
 
@@ -26,8 +26,10 @@ const RADIUS_MAX = 4.6;
 
 export interface VisibleEvents {
   readonly events: readonly number[];
-  /** The number of events in the window, including hidden ones, and the first and last of them; -1
-   * if there are none. */
+  /**
+   * The number of events in the window, including hidden ones, and the first and last of them; -1
+   * if there are none.
+   */
   readonly inWindow: number;
   readonly first: number;
   readonly last: number;

@@ -7,8 +7,8 @@ import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts"
 import { NONE } from "../../model/event_index.ts";
 import type { FlightStyle } from "../../model/flight_lines.ts";
 import { DASHES, drawRetransmission, drawSquare, MARKERS } from "./flight_markers.ts";
-import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 import { DIM_OPACITY, type Frame } from "./frame.ts";
+import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 
 /** With more lines than this, their outlines aren't dashed, which would take too long. */
 const DASHED_MAX = 250;
@@ -61,8 +61,10 @@ function paintGroup(
   context.stroke();
 }
 
-/** The opacity of lines by state. `aside` is for lines of the selected message that lead to events
- * unrelated to the selected one. */
+/**
+ * The opacity of lines by state. `aside` is for lines of the selected message that lead to events
+ * unrelated to the selected one.
+ */
 const ALPHAS: ReadonlyMap<string, number> = new Map([
   ["dim", DIM_OPACITY],
   ["aside", 0.5],

@@ -1,16 +1,14 @@
 /**
  * Paints the selection: a solid band along the causal past on each lane, a striped one along the
  * future, and a ring around the event. Violations have rings too.
- *
- * @module
  */
 
 import { RECEIVE } from "../../event_columns.ts";
 import { FUTURE, PAST } from "../../model/causal_cones.ts";
-import { barGeometry } from "./paint_hold_backs.ts";
 import { drawCross } from "./flight_markers.ts";
-import { isOnScreen } from "./paint_marks.ts";
 import { type Frame, xScale } from "./frame.ts";
+import { barGeometry } from "./paint_hold_backs.ts";
+import { isOnScreen } from "./paint_marks.ts";
 
 const BAND_PX = 13;
 
@@ -38,8 +36,10 @@ export function paintCones(context: CanvasRenderingContext2D, frame: Frame): voi
   context.globalAlpha = 1;
 }
 
-/** Paints rings around the selected event, the one under the pointer, and violations, above
- * everything else. */
+/**
+ * Paints rings around the selected event, the one under the pointer, and violations, above
+ * everything else.
+ */
 export function paintRings(context: CanvasRenderingContext2D, frame: Frame): void {
   const { cones, related, hovered, scene, palette } = frame;
   context.setLineDash([]);

@@ -1,8 +1,4 @@
-/**
- * The colours of the diagram in the current theme.
- *
- * @module
- */
+/** The colours of the diagram in the current theme. */
 
 import { themeColor } from "../theme.ts";
 

@@ -3,8 +3,8 @@
  * then whatever the user selects.
  */
 
-import { sumBy } from "../../../base/sum.ts";
 import { formatInteger } from "../../../base/plural.ts";
+import { sumBy } from "../../../base/sum.ts";
 import { MULTICAST } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
 import { type Excerpt, excerptAround } from "../../model/excerpt.ts";

@@ -6,33 +6,31 @@
  * parent.append(diagram.element);
  * diagram.show(order);
  * ```
- *
- * @module
  */
 
 import { type CausalCones, causalCones } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
-import { layOutGroup } from "../../model/group_layout.ts";
 import { nextAmong, nextInLane, nextOfMessage } from "../../model/event_navigation.ts";
 import { describeEvent } from "../../model/event_text.ts";
+import { layOutGroup } from "../../model/group_layout.ts";
 import { createScene, type Scene } from "../../model/scene.ts";
 import { type OrderStep, orderSteps, stepPosition } from "../../model/steps/order_steps.ts";
 import { TimeWindow } from "../../model/time_window.ts";
-import { relatedEvents, violationsAt } from "../../model/violation_events.ts";
 import type { Viewport } from "../../model/viewport.ts";
+import { relatedEvents, violationsAt } from "../../model/violation_events.ts";
 import { h } from "../elements.ts";
 import type { LoadedOrder } from "../section.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { onThemeChange } from "../theme.ts";
 import { describeSelection, diagramLabel, faultList } from "./diagram_text.ts";
+import { type Frame, isEventShown } from "./frame.ts";
 import { FrameLoop } from "./frame_loop.ts";
 import { HINT, type KeyCommand, readKey } from "./keyboard.ts";
 import { diagramLegend } from "./legend.ts";
 import { Overview } from "./overview.ts";
 import { layOutBars } from "./paint_hold_backs.ts";
-import { readPalette } from "./palette.ts";
 import { firstOffscreenEvent } from "./paint_marks.ts";
-import { type Frame, isEventShown } from "./frame.ts";
+import { readPalette } from "./palette.ts";
 import { type FilteredRun, RunFilter } from "./run_filter.ts";
 import { Stage } from "./stage.ts";
 import { statusText } from "./status_text.ts";

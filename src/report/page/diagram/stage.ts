@@ -1,28 +1,24 @@
-/**
- * The stage of the diagram: lane names, plot and tooltip.
- *
- * @module
- */
+/** The stage of the diagram: lane names, plot and tooltip. */
 
 import { NONE } from "../../model/event_index.ts";
+import { nextInStack } from "../../model/event_navigation.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
-import { nextInStack } from "../../model/event_navigation.ts";
+import { context2d, h } from "../elements.ts";
+import { type Frame, isEventShown } from "./frame.ts";
 import { listenToGestures } from "./gestures.ts";
 import { eventsAt } from "./hit_test.ts";
 import { showLaneNames } from "./lane_names.ts";
+import { type PaintedLines, visibleLines } from "./message_lines.ts";
 import { paintAxis, paintLanes } from "./paint_axis.ts";
+import { paintCurrentStep } from "./paint_current_step.ts";
 import { paintFaults } from "./paint_faults.ts";
 import { describeGroupAt, paintLaneSegments, paintViews, paintViewStarts } from "./paint_group.ts";
 import { paintHoldBacks } from "./paint_hold_backs.ts";
 import { paintLabels, placeLabels } from "./paint_labels.ts";
 import { paintMarks, type VisibleEvents, visibleEvents } from "./paint_marks.ts";
-import { type PaintedLines, visibleLines } from "./message_lines.ts";
 import { paintMessages } from "./paint_messages.ts";
-import { paintCurrentStep } from "./paint_current_step.ts";
 import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
-import { type Frame, isEventShown } from "./frame.ts";
-import { context2d, h } from "../elements.ts";
 
 /** How far the content of a lane extends below its name, in pixels. */
 const LANE_PX = 30;
@@ -172,8 +168,10 @@ export class Stage {
     return this.#painted === null ? null : describeGroupAt(this.#painted.frame, x, y);
   }
 
-  /** Highlights the selected event if the pointer is on it, otherwise the one that a click would
-   * select. */
+  /**
+   * Highlights the selected event if the pointer is on it, otherwise the one that a click would
+   * select.
+   */
   #hover(at: { readonly x: number; readonly y: number } | null): void {
     const events = at === null ? [] : this.#eventsAt(at.x, at.y);
     const event = events.includes(this.#selected) ? this.#selected : events[0] ?? NONE;

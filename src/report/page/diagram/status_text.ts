@@ -3,9 +3,9 @@
 import { formatInteger } from "../../../base/plural.ts";
 import { EXTENT_SUFFIX } from "../../model/event_text.ts";
 import type { MessageFilter } from "../../model/message_filter.ts";
-import { isDense, type VisibleEvents } from "./paint_marks.ts";
-import type { PaintedLines } from "./message_lines.ts";
 import type { Frame } from "./frame.ts";
+import type { PaintedLines } from "./message_lines.ts";
+import { isDense, type VisibleEvents } from "./paint_marks.ts";
 
 /** The content of a frame. */
 export interface FrameContents {

@@ -1,8 +1,4 @@
-/**
- * The toolbar above the diagram.
- *
- * @module
- */
+/** The toolbar above the diagram. */
 
 import type { AxisKind } from "../../model/axis.ts";
 import type { Scene } from "../../model/scene.ts";

@@ -1,13 +1,9 @@
-/**
- * The distribution of latencies, with a curve for each run.
- *
- * @module
- */
+/** The distribution of latencies, with a curve for each run. */
 
 import * as Plot from "@observablehq/plot";
-import { h } from "../elements.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
+import { h } from "../elements.ts";
 import { findCoinciding, type NamedOrder } from "../labels.ts";
 
 /** Whether latency is measured to the last delivery or to the sender's own. */
@@ -28,8 +24,10 @@ function requiredReceivers(lines: readonly Line[], kind: LatencyKind): string {
 /** The percentiles in the table. */
 const TABLE_PERCENTILES = [5, 25, 50, 75, 95, 99, 100];
 
-/** If the slowest median is this many times the fastest, short times would vanish on a linear
- * axis. */
+/**
+ * If the slowest median is this many times the fastest, short times would vanish on a linear
+ * axis.
+ */
 const LINEAR_MAX = 40;
 /** A decade at least this wide, in pixels, has room for three tick labels. */
 const DECADE_PX = 160;

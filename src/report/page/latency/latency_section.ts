@@ -1,15 +1,11 @@
-/**
- * The section on latency and cost.
- *
- * @module
- */
+/** The section on latency and cost. */
 
 import * as Plot from "@observablehq/plot";
 import { formatAverage, processLabels } from "../../model/formats.ts";
 import { PATH_COLUMNS, pathCells } from "../../path_text.ts";
 import type { RunEvent } from "../../run_event.ts";
-import { h, sectionElement } from "../elements.ts";
 import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
+import { h, sectionElement } from "../elements.ts";
 import { type NamedOrder, namedOrders } from "../labels.ts";
 import type { PageContext } from "../section.ts";
 import { distributionChart } from "./distribution_chart.ts";

@@ -1,10 +1,10 @@
 /** The latency between each pair of regions or processes, compared with the link's delay. */
 
 import * as Plot from "@observablehq/plot";
-import type { PairLatency } from "../../report_data.ts";
-import { h } from "../elements.ts";
-import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
+import type { PairLatency } from "../../report_data.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../chart.ts";
+import { h } from "../elements.ts";
 import { codePointCount, type NamedOrder, shortPair } from "../labels.ts";
 
 /**

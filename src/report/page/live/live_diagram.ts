@@ -1,8 +1,4 @@
-/**
- * The space-time diagram of a run in progress.
- *
- * @module
- */
+/** The space-time diagram of a run in progress. */
 
 import type { EventColumns } from "../../event_columns.ts";
 import type { LiveSnapshot } from "../../live_run.ts";

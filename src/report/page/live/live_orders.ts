@@ -1,14 +1,10 @@
-/**
- * The orders of a running experiment, with their progress and verdicts.
- *
- * @module
- */
+/** The orders of a running experiment, with their progress and verdicts. */
 
 import { sum } from "../../../base/sum.ts";
 import type { LiveOrder, LiveProgress, LiveVerdict } from "../../live_message.ts";
+import { formatCount } from "../../model/formats.ts";
 import { promisedProperties, REPORTED_PROPERTIES, type RunEvent } from "../../run_event.ts";
 import { h } from "../elements.ts";
-import { formatCount } from "../../model/formats.ts";
 import { outcomeMark } from "../verdict/outcome_mark.ts";
 
 interface OrderRow {

@@ -2,8 +2,8 @@
 
 import type { LiveMember } from "../../live_message.ts";
 import type { LiveRun } from "../../live_run.ts";
-import { h } from "../elements.ts";
 import { formatCount } from "../../model/formats.ts";
+import { h } from "../elements.ts";
 
 /** The cells of one process that are updated. */
 interface ProcessRow {

@@ -1,14 +1,12 @@
 /**
  * The live view of an experiment: the processes, the progress of each order, and the newest events.
- *
- * @module
  */
 
 import { plural } from "../../../base/plural.ts";
 import type { LiveMessage, LiveProgress, LiveStart } from "../../live_message.ts";
 import { LiveRun } from "../../live_run.ts";
-import { h, sectionElement } from "../elements.ts";
 import { describeSize } from "../../model/formats.ts";
+import { h, sectionElement } from "../elements.ts";
 import { themeButton } from "../theme.ts";
 import { LiveDiagram } from "./live_diagram.ts";
 import { LiveOrders } from "./live_orders.ts";

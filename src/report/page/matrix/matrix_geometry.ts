@@ -1,8 +1,4 @@
-/**
- * The positions of a matrix's cells, in pixels.
- *
- * @module
- */
+/** The positions of a matrix's cells, in pixels. */
 
 export interface Cell {
   readonly process: number;

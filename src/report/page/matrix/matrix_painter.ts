@@ -1,12 +1,7 @@
-/**
- * Paints the visible part of a matrix.
- *
- * @module
- */
+/** Paints the visible part of a matrix. */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { processCanvasColor, themeColor } from "../theme.ts";
-import { contrastColor, SenderImage } from "./sender_image.ts";
 import {
   type Cell,
   dashSteps,
@@ -14,6 +9,7 @@ import {
   type MatrixGeometry,
   tickStep,
 } from "./matrix_geometry.ts";
+import { contrastColor, SenderImage } from "./sender_image.ts";
 
 const FONT = "12px system-ui, sans-serif";
 /** The minimum cell sizes for drawing grid lines, and for labelling every row. */

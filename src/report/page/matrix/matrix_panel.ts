@@ -1,8 +1,4 @@
-/**
- * The matrix of one run with its heading, linked to the run's events.
- *
- * @module
- */
+/** The matrix of one run with its heading, linked to the run's events. */
 
 import { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { type EventIndex, NONE } from "../../model/event_index.ts";
@@ -13,8 +9,8 @@ import { h } from "../elements.ts";
 import { getEventIndex } from "../page_data.ts";
 import type { LoadedOrder } from "../section.ts";
 import type { Cell } from "./matrix_geometry.ts";
-import { type MatrixListener, MatrixView } from "./matrix_view.ts";
 import { describeCell, describeMatrix, describeMissingRounds } from "./matrix_legend.ts";
+import { type MatrixListener, MatrixView } from "./matrix_view.ts";
 
 export function hasMatrix({ rounds, report: { matrix } }: LoadedOrder): boolean {
   return rounds !== null && matrix !== null && matrix.count > 0;

@@ -1,8 +1,6 @@
 /**
  * The section with the delivery matrix, which shows what each process delivered in each round, for
  * one run or two.
- *
- * @module
  */
 
 import { NONE } from "../../model/event_index.ts";

@@ -1,8 +1,4 @@
-/**
- * An interactive matrix that can be scrolled, pointed at, and explored with the arrow keys.
- *
- * @module
- */
+/** An interactive matrix that can be scrolled, pointed at, and explored with the arrow keys. */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { h } from "../elements.ts";

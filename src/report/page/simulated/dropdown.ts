@@ -1,8 +1,4 @@
-/**
- * A labelled drop-down list.
- *
- * @module
- */
+/** A labelled drop-down list. */
 
 import { h } from "../elements.ts";
 

@@ -1,14 +1,10 @@
-/**
- * A scatter plot of durations over the time of a run, on a logarithmic scale.
- *
- * @module
- */
+/** A scatter plot of durations over the time of a run, on a logarithmic scale. */
 
 import * as Plot from "@observablehq/plot";
-import { dropOverlapping, logDomain, logPosition } from "../../model/lanes/lane_items.ts";
-import { h } from "../elements.ts";
-import { type Chart, type ChartOptions, createChart, PLOT_STYLE } from "../chart.ts";
 import { formatCount, processColor } from "../../model/formats.ts";
+import { dropOverlapping, logDomain, logPosition } from "../../model/lanes/lane_items.ts";
+import { type Chart, type ChartOptions, createChart, PLOT_STYLE } from "../chart.ts";
+import { h } from "../elements.ts";
 import { processSymbol } from "./process_shapes.ts";
 
 /** One point of the plot. Times are in milliseconds. */

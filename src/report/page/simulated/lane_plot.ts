@@ -1,8 +1,4 @@
-/**
- * Draws lanes for a time window.
- *
- * @module
- */
+/** Draws lanes for a time window. */
 
 import * as Plot from "@observablehq/plot";
 import {

@@ -1,14 +1,10 @@
-/**
- * The legend of a timeline, and links from violations to it.
- *
- * @module
- */
+/** The legend of a timeline, and links from violations to it. */
 
 import type { LocatedViolation } from "../../model/lanes/violation_marks.ts";
 import { h, svgElement } from "../elements.ts";
 import type { Dropdown } from "./dropdown.ts";
-import type { ViolationLinks } from "./run_verdict.ts";
 import { type Icon, ICONS } from "./icons.ts";
+import type { ViolationLinks } from "./run_verdict.ts";
 import type { Timeline } from "./timeline.ts";
 
 /**

@@ -4,13 +4,13 @@
  */
 
 import type { FaultSpan } from "../../../history/network_trace.ts";
+import { formatAt } from "../../model/formats.ts";
 import { faultRows } from "../../model/lanes/fault_bars.ts";
 import type { LaneItems } from "../../model/lanes/lane_items.ts";
 import { type TimeSpan, WindowBounds } from "../../model/lanes/window_bounds.ts";
 import type { Step } from "../../model/steps/step.ts";
-import { formatAt } from "../../model/formats.ts";
-import { h } from "../elements.ts";
 import { type Chart, type ChartOptions, createChart, dataTable } from "../chart.ts";
+import { h } from "../elements.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { faultPatterns } from "./fault_patterns.ts";
 import { lanePlot, marginFor, pixelMs } from "./lane_plot.ts";

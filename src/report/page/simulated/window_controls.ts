@@ -1,8 +1,4 @@
-/**
- * Buttons, keys and pointer gestures that move and zoom a timeline's window.
- *
- * @module
- */
+/** Buttons, keys and pointer gestures that move and zoom a timeline's window. */
 
 import { h } from "../elements.ts";
 

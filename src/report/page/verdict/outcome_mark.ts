@@ -1,8 +1,4 @@
-/**
- * Marks for verdicts, which differ in shape, word and colour.
- *
- * @module
- */
+/** Marks for verdicts, which differ in shape, word and colour. */
 
 import type { ReportedOutcome } from "../../run_event.ts";
 import { h } from "../elements.ts";

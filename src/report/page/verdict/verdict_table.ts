@@ -1,8 +1,4 @@
-/**
- * The section with the verdicts, with a column for each run.
- *
- * @module
- */
+/** The section with the verdicts, with a column for each run. */
 
 import { describePropertyStatus, isDemanded } from "../../checked_properties.ts";
 import { NONE } from "../../model/event_index.ts";

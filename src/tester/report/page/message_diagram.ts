@@ -7,10 +7,10 @@ import { formatAt, formatCount } from "../../../report/model/formats.ts";
 import { h } from "../../../report/page/elements.ts";
 import { createDropdown } from "../../../report/page/simulated/dropdown.ts";
 import { faultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
-import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { ICONS, lineIcon } from "../../../report/page/simulated/icons.ts";
-import { EVENT_GROUPS, eventHeading, eventText, filterRows } from "../event_rows.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
 import type { EventKind } from "../diagram_events.ts";
+import { EVENT_GROUPS, eventHeading, eventText, filterRows } from "../event_rows.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
 

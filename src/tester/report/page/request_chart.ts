@@ -4,8 +4,8 @@ import * as Plot from "@observablehq/plot";
 import { formatSpan, processColor } from "../../../report/model/formats.ts";
 import { logDomain } from "../../../report/model/lanes/lane_items.ts";
 import { type Chart, createChart, PLOT_STYLE } from "../../../report/page/chart.ts";
-import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { ICONS } from "../../../report/page/simulated/icons.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 
 const ROW_PX = 130;

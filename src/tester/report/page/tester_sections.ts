@@ -1,12 +1,12 @@
 /** The sections of a test run's report: its verdict, its messages, and their cost. */
 
 import { capitalize, formatAverage, formatCount } from "../../../report/model/formats.ts";
-import { h, sectionElement } from "../../../report/page/elements.ts";
 import { dataTable } from "../../../report/page/chart.ts";
+import { h, sectionElement } from "../../../report/page/elements.ts";
 import type { PageContext, Section } from "../../../report/page/section.ts";
 import { outcomeMark } from "../../../report/page/verdict/outcome_mark.ts";
-import type { TestRunReport } from "../test_run_report.ts";
 import { requestTable } from "../run_summary.ts";
+import type { TestRunReport } from "../test_run_report.ts";
 import { messageDiagram } from "./message_diagram.ts";
 import { requestChart } from "./request_chart.ts";
 

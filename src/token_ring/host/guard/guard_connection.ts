@@ -1,8 +1,10 @@
 /** mpcomm's connection to a guard: starts the guard, sends it requests, and records its reports. */
 
 import type { Millis } from "../../../base/process.ts";
-import { CommandError } from "../../../os/find_command.ts";
 import { makeSocketFolder } from "../../../os/files.ts";
+import { CommandError } from "../../../os/find_command.ts";
+import { spawnSelf } from "../../../os/self_command.ts";
+import { guardArgs } from "./guard_entry.ts";
 import {
   type EndedMessage,
   GuardChannel,
@@ -10,8 +12,6 @@ import {
   type GuardRequest,
   type ReadyMessage,
 } from "./guard_protocol.ts";
-import { guardArgs } from "./guard_entry.ts";
-import { spawnSelf } from "../../../os/self_command.ts";
 
 const SOCKET_NAME = "guard";
 

@@ -1,8 +1,4 @@
-/**
- * The hidden entry point that runs mpcomm as the guard of a command.
- *
- * @module
- */
+/** The hidden entry point that runs mpcomm as the guard of a command. */
 
 export { FENCE_VARIABLE } from "./guard_protocol.ts";
 

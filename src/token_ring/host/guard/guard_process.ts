@@ -17,8 +17,7 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
-import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
-import { SleepDetector } from "../sleep_detector.ts";
+import { startError } from "../../../os/find_command.ts";
 import { pause } from "../../../os/pause.ts";
 import {
   groupExists,
@@ -32,7 +31,9 @@ import {
   listProcesses,
   type ProcessTable,
 } from "../../../os/process_table.ts";
-import { startError } from "../../../os/find_command.ts";
+import { startProgram } from "../../../os/subprocess.ts";
+import { SleepDetector } from "../sleep_detector.ts";
+import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
 import {
   FENCE_VARIABLE,
   GuardChannel,
@@ -40,7 +41,6 @@ import {
   type GuardRequest,
   type StartMessage,
 } from "./guard_protocol.ts";
-import { startProgram } from "../../../os/subprocess.ts";
 
 /** The time between SIGTERM and SIGKILL, unless the lease expires earlier. */
 export const GRACE_MS: Millis = 500;

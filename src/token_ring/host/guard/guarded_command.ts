@@ -28,10 +28,8 @@
  */
 
 import type { Millis } from "../../../base/process.ts";
+import { userEnvironment } from "../../../os/environment.ts";
 import { findCommand } from "../../../os/find_command.ts";
-import { GuardConnection, type GuardPlacement } from "./guard_connection.ts";
-import { guardDeadline } from "./guard_deadline.ts";
-import { GRACE_MS } from "./guard_process.ts";
 import { pause } from "../../../os/pause.ts";
 import { isGroupAlive, signalAndResumeGroup, signalGroup } from "../../../os/process_groups.ts";
 import {
@@ -40,7 +38,9 @@ import {
   isInBackground,
   listProcesses,
 } from "../../../os/process_table.ts";
-import { userEnvironment } from "../../../os/environment.ts";
+import { GuardConnection, type GuardPlacement } from "./guard_connection.ts";
+import { guardDeadline } from "./guard_deadline.ts";
+import { GRACE_MS } from "./guard_process.ts";
 
 /** How often to check whether killed processes have exited. */
 const POLL_MS: Millis = 10;
@@ -186,8 +186,10 @@ export class GuardedCommand {
     await this.#guard?.close();
   }
 
-  /** Waits for an extension if little of the lease is left, as after a suspension. Returns whether
-   * the command may start. */
+  /**
+   * Waits for an extension if little of the lease is left, as after a suspension. Returns whether
+   * the command may start.
+   */
   async #waitForEnoughLease(): Promise<boolean> {
     for (;;) {
       const { until, leaseMs } = this.#lease!;

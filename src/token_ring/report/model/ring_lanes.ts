@@ -4,7 +4,7 @@
  */
 
 import { formatInteger } from "../../../base/plural.ts";
-import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
+import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
 import { linkFaults, phaseRules, processFaults } from "../../../report/model/lanes/fault_bars.ts";
 import {
   bar,
@@ -12,7 +12,7 @@ import {
   type LaneItems,
   type LaneMark,
 } from "../../../report/model/lanes/lane_items.ts";
-import { formatAt, formatSpan, processColor } from "../../../report/model/formats.ts";
+import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
 
 /** Positions in a lane, from 0 (top) to 1. */
 const USE = { top: 0.1, bottom: 0.58 } as const;

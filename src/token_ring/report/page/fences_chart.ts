@@ -10,10 +10,10 @@ import {
   processColor,
 } from "../../../report/model/formats.ts";
 import { dropOverlapping } from "../../../report/model/lanes/lane_items.ts";
-import type { LockRequest, RingReport } from "../ring_report.ts";
-import { h } from "../../../report/page/elements.ts";
 import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../report/page/chart.ts";
+import { h } from "../../../report/page/elements.ts";
 import { processLegend, processSymbol } from "../../../report/page/simulated/process_shapes.ts";
+import type { LockRequest, RingReport } from "../ring_report.ts";
 
 const HEIGHT = 240;
 const MARGIN = { left: 100, right: 14 } as const;

@@ -4,22 +4,22 @@
  */
 
 import { plural } from "../../../base/plural.ts";
-import { ringLanes } from "../model/ring_lanes.ts";
-import { ringSteps, ringViolations } from "../model/ring_steps.ts";
 import type { TimeSpan } from "../../../report/model/lanes/window_bounds.ts";
-import type { RingReport } from "../ring_report.ts";
-import { sectionElement } from "../../../report/page/elements.ts";
 import type { Chart } from "../../../report/page/chart.ts";
+import { sectionElement } from "../../../report/page/elements.ts";
 import type { Section } from "../../../report/page/section.ts";
-import { fencesChart } from "./fences_chart.ts";
-import { excerptNotes, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
 import {
   createLegend,
   FAULT_LEGEND,
   violationLinks,
 } from "../../../report/page/simulated/legend.ts";
-import { ICONS } from "../../../report/page/simulated/icons.ts";
+import { excerptNotes, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
 import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
+import { ringLanes } from "../model/ring_lanes.ts";
+import { ringSteps, ringViolations } from "../model/ring_steps.ts";
+import type { RingReport } from "../ring_report.ts";
+import { fencesChart } from "./fences_chart.ts";
 import { waitsChart } from "./waits_chart.ts";
 
 /** How many lock requests and token visits to show initially. */

@@ -2,13 +2,13 @@
 
 import { plural } from "../../../base/plural.ts";
 import { formatAt, formatSpan } from "../../../report/model/formats.ts";
-import type { LockRequest, RingReport } from "../ring_report.ts";
-import { h } from "../../../report/page/elements.ts";
 import { type Chart, dataTable } from "../../../report/page/chart.ts";
+import { h } from "../../../report/page/elements.ts";
 import { type Duration, durationsChart } from "../../../report/page/simulated/durations_chart.ts";
+import { ICONS } from "../../../report/page/simulated/icons.ts";
 import { createLegend } from "../../../report/page/simulated/legend.ts";
 import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { ICONS } from "../../../report/page/simulated/icons.ts";
+import type { LockRequest, RingReport } from "../ring_report.ts";
 
 /** A request and its waiting time, whatever the outcome. */
 interface Wait extends LockRequest {

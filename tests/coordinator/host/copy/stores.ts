@@ -1,8 +1,4 @@
-/**
- * Stores to copy, and what a copy contains.
- *
- * @module
- */
+/** Stores to copy, and what a copy contains. */
 
 import { FileSource } from "../../../../src/coordinator/host/copy/file_source.ts";
 import type {

@@ -1,8 +1,4 @@
-/**
- * Stores to damage, and the ways to damage them.
- *
- * @module
- */
+/** Stores to damage, and the ways to damage them. */
 
 import { hash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
@@ -53,8 +49,10 @@ export function addMessages(log: SqliteMessageLog, count: number, text = "messag
   }
 }
 
-/** A store with b-trees of two levels, overflow pages, and free pages that hold other messages with the
- * same numbers. It has the messages 11 to 150. Ada has all of them, and Ben needs those above 20. */
+/**
+ * A store with b-trees of two levels, overflow pages, and free pages that hold other messages with the
+ * same numbers. It has the messages 11 to 150. Ada has all of them, and Ben needs those above 20.
+ */
 export function makeStore(path: string, otherMembers = 0): void {
   {
     using log = SqliteMessageLog.open(path);

@@ -46,8 +46,10 @@ function execute(path: string, sql: string): void {
   db.exec(sql);
 }
 
-/** Checks and repairs the store, which once had `before`. Returns what was lost; null if it is whole, or
- * nothing can be saved. */
+/**
+ * Checks and repairs the store, which once had `before`. Returns what was lost; null if it is whole, or
+ * nothing can be saved.
+ */
 async function judge(path: string, before: Contents): Promise<readonly LostData[] | null> {
   const folder = path.slice(0, path.lastIndexOf("/"));
   const files = filesIn(folder);

@@ -13,8 +13,8 @@ import {
   INITIAL_POSITION,
 } from "../../../../src/persistent/protocol/replication/entries.ts";
 import { type Call, StreamFailure } from "../../../../src/persistent/protocol/replication/tasks.ts";
-import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../../../persistent/nats_cluster.ts";
 import { ioTest } from "../../../permissions.ts";
+import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../../../persistent/nats_cluster.ts";
 
 /** Connects to a server that does this with its connection. */
 async function connectTo(serve: (socket: Socket) => void): Promise<JetStream> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { connect } from "@nats-io/transport-node";
-import { pause } from "../../../../src/os/pause.ts";
 import { formatAddress } from "../../../../src/base/address.ts";
 import { requireWriteAccess } from "../../../../src/coordinator/host/replication/nats_permissions.ts";
+import { pause } from "../../../../src/os/pause.ts";
 import { ioTest } from "../../../permissions.ts";
 import { NATS_SERVER, NatsCluster } from "../../../persistent/nats_cluster.ts";
 

@@ -1,7 +1,5 @@
 /**
  * What operators do to a store's files: read, copy, restore and damage them, while it runs or not.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -13,9 +11,9 @@ import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite
 import { SqliteReader } from "../../../../src/coordinator/host/sqlite/sqlite_reader.ts";
 import { MarkerWriter } from "../../../../src/coordinator/host/sqlite/store_marker.ts";
 import { recordDeletion } from "../../../../src/persistent/protocol/store_history.ts";
-import { copyReleasedStore } from "../repair/damaged_stores.ts";
 import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { copyReleasedStore } from "../repair/damaged_stores.ts";
 
 /** Runs a test with the paths of two stores that don't exist yet. */
 function withPaths(name: string, test: (path: string, copy: string) => void | Promise<void>): void {

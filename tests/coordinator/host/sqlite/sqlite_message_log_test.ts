@@ -3,8 +3,8 @@ import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
 import type { MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
-import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { ioTest } from "../../../permissions.ts";
+import { TemporaryFolder } from "../../../temporary_folder.ts";
 
 const ADA: MemberRecord = {
   id: "ada",

@@ -4,14 +4,14 @@ import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
+import type { CoordinatorEvent } from "../../../../src/coordinator/host/coordinator_events.ts";
+import { CoordinatorHost } from "../../../../src/coordinator/host/coordinator_host.ts";
+import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
+import { readMarker } from "../../../../src/coordinator/host/sqlite/store_marker.ts";
 import {
   CoordinatorClient,
   newRequestId,
 } from "../../../../src/persistent/host/coordinator_client.ts";
-import { CoordinatorHost } from "../../../../src/coordinator/host/coordinator_host.ts";
-import type { CoordinatorEvent } from "../../../../src/coordinator/host/coordinator_events.ts";
-import { SqliteMessageLog } from "../../../../src/coordinator/host/sqlite/sqlite_message_log.ts";
-import { readMarker } from "../../../../src/coordinator/host/sqlite/store_marker.ts";
 import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { assertRefused } from "../../../cli/processes.ts";
 import { runHere, startHere } from "../../../cli/run_here.ts";
+import { ioTest } from "../../../permissions.ts";
 import { DeployedHosts } from "../deploy/deployed_hosts.ts";
 import { FakeHosts } from "../fake_hosts.ts";
-import { ioTest } from "../../../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 

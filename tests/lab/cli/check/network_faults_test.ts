@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
 import { findFaults, requiredPaths } from "../../../../src/lab/cli/check/network_faults.ts";
+import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
 import type { Outcome, Path } from "../../../../src/lab/protocol/messages.ts";
 
 const INVENTORY = await parseInventory(

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { assertRefused } from "../../../cli/processes.ts";
 import { runHere } from "../../../cli/run_here.ts";
-import { AWAY, DeployedHosts, WAITING, when } from "./deployed_hosts.ts";
 import { ioTest } from "../../../permissions.ts";
+import { AWAY, DeployedHosts, WAITING, when } from "./deployed_hosts.ts";
 
 /** What a run brings back. */
 const RESULTS = "code hosts id inventory.txt logs report.html stderr.txt table.txt words";

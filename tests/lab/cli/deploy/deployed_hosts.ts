@@ -1,7 +1,5 @@
 /**
  * Hosts on this machine for `mpcomm deploy`, with an mpcomm that only pretends, in a few milliseconds.
- *
- * @module
  */
 
 import assert from "node:assert/strict";

@@ -5,9 +5,9 @@ import { SupervisedHosts } from "../../../../src/lab/cli/hosts/supervised_hosts.
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { FakeStreams } from "../../../cli/fake_streams.ts";
 import { inTime } from "../../../news.ts";
+import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { LocalConnection } from "../../host/supervisor/local_connection.ts";
-import { ioTest } from "../../../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 

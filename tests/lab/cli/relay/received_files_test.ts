@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { ReceivedFiles } from "../../../../src/lab/cli/relay/received_files.ts";
 import { Journal } from "../../../../src/history/journal.ts";
+import { ReceivedFiles } from "../../../../src/lab/cli/relay/received_files.ts";
 import { writeRun } from "../../../../src/multicast/host/run_folder.ts";
 import { inFolder } from "../../../cli/reports.ts";
 import { ioTest } from "../../../permissions.ts";

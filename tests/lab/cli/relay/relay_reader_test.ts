@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { Terminal } from "../../../../src/cli/terminal/terminal.ts";
 import { ReceivedFiles } from "../../../../src/lab/cli/relay/received_files.ts";
 import { readRelay } from "../../../../src/lab/cli/relay/relay_reader.ts";
-import { Terminal } from "../../../../src/cli/terminal/terminal.ts";
 import { encodeFrames, type FrameKind } from "../../../../src/net/relay_frames.ts";
 
 /** A terminal that nobody reads until `read` resolves. */

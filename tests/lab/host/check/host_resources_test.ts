@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findPortOwner } from "../../../../src/lab/host/check/host_resources.ts";
-import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { readLines } from "../../../../src/lab/host/child_output.ts";
+import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { ioTest } from "../../../permissions.ts";
 
 ioTest("a port held by an earlier lab is reported with the command that stops that lab", {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { freePort } from "../../../free_ports.ts";
 import { type ProbePlan, type ProbeTarget } from "../../../../src/lab/host/check/probe_messages.ts";
 import { runProbe } from "../../../../src/lab/host/check/probe_process.ts";
-import { PeerHost } from "../../../../src/peer/host/peer_host.ts";
+import type { PathUpdate } from "../../../../src/lab/protocol/messages.ts";
 import { Authenticator } from "../../../../src/net/authenticator.ts";
 import { newSecret, sealFromLine } from "../../../../src/net/secret_file.ts";
-import type { PathUpdate } from "../../../../src/lab/protocol/messages.ts";
+import { PeerHost } from "../../../../src/peer/host/peer_host.ts";
+import { freePort } from "../../../free_ports.ts";
 import { ioTest } from "../../../permissions.ts";
 
 const LOCAL = "127.0.0.1";

@@ -3,8 +3,8 @@ import { closeInput, writeText } from "../../../../src/lab/host/launcher.ts";
 import { SupervisedHost } from "../../../../src/lab/host/supervisor/supervised_host.ts";
 import { writeExecutable } from "../../../executable_file.ts";
 import { inTime } from "../../../news.ts";
-import { LocalConnection } from "./local_connection.ts";
 import { ioTest } from "../../../permissions.ts";
+import { LocalConnection } from "./local_connection.ts";
 
 /** Calls back with a host whose connections are made by `connect`, and the folder for its files. */
 async function onHost(

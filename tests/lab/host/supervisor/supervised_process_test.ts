@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { RELAY_MARK } from "../../../../src/net/relay_frames.ts";
-import { END_MARK } from "../../../../src/lab/host/supervisor/supervisor.ts";
 import {
   type SupervisedConnection,
   SupervisedProcess,
 } from "../../../../src/lab/host/supervisor/supervised_process.ts";
+import { END_MARK } from "../../../../src/lab/host/supervisor/supervisor.ts";
+import { RELAY_MARK } from "../../../../src/net/relay_frames.ts";
 
 const PART_BYTES = 2 ** 20;
 const PARTS = 200;

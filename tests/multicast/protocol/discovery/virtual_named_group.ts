@@ -9,11 +9,11 @@ import { Random } from "../../../../src/base/random.ts";
 import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
 import type { Removal } from "../../../../src/multicast/protocol/discovery/group_status.ts";
 import type { NamedGroup } from "../../../../src/multicast/protocol/discovery/named_group.ts";
+import type { Contact } from "../../../../src/multicast/protocol/discovery/named_group_events.ts";
 import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../../../../src/multicast/protocol/discovery/named_group_options.ts";
-import type { Contact } from "../../../../src/multicast/protocol/discovery/named_group_events.ts";
 import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
 
 /** The number of the list. */
@@ -235,8 +235,10 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     this.runUntil(() => false, ms);
   }
 
-  /** Gives the proof of a death to the members that reach its address. Processes that have left end
-   * too. */
+  /**
+   * Gives the proof of a death to the members that reach its address. Processes that have left end
+   * too.
+   */
   #showDeaths(): void {
     const isGone = ({ isDead, group: { left } }: Process) => isDead || left;
     for (const { self, group, isActive } of this.processes) {

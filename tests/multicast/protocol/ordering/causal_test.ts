@@ -5,18 +5,16 @@
  *   ACM Transactions on Computer Systems 9(3), August 1991, section 5.
  * - SK: Mukesh Singhal, Ajay Kshemkalyani: An Efficient Implementation of Vector Clocks. Information
  *   Processing Letters 43(1), August 1992.
- *
- * @module
  */
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import type { ProcessId } from "../../../../src/base/process.ts";
 import { checkRun } from "../../../../src/multicast/checkers/check_run.ts";
 import { MAX_POSITIONS } from "../../../../src/multicast/protocol/frame.ts";
-import type { ProcessId } from "../../../../src/base/process.ts";
+import { effort } from "../../../effort.ts";
 import { faulty, runLoad, runOf, VirtualGroup } from "../virtual_group.ts";
 import { LoneProcess, type Position, type Said } from "./lone_process.ts";
-import { effort } from "../../../effort.ts";
 
 // --- BSS, section 5: the protocol
 

@@ -1,6 +1,4 @@
-/**
- * Whole groups in each of the reliable orders, in virtual time.
- */
+/** Whole groups in each of the reliable orders, in virtual time. */
 
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/base/process.ts";

@@ -3,8 +3,9 @@
  */
 
 import assert from "node:assert/strict";
-import { MAX_POSITIONS, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
+import type { Order, ProcessId } from "../../../../src/base/process.ts";
 import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
+import { MAX_POSITIONS, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { makeOrdering } from "../../../../src/multicast/protocol/ordering/make_ordering.ts";
 import type {
   Ordering,
@@ -16,7 +17,6 @@ import {
   seqAt,
   writePositions,
 } from "../../../../src/multicast/protocol/positions.ts";
-import type { Order, ProcessId } from "../../../../src/base/process.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
 
 /** A position: a process, and the number of one of its segments. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { type Frame, FrameKind, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
+import { type Frame, FrameKind, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";
 import { simulateOrder } from "../../../../src/multicast/simulator/order_simulation.ts";

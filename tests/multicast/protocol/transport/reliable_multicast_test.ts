@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Frame, FrameFlag, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { AckMatrix } from "../../../../src/multicast/protocol/ack_matrix.ts";
+import { Frame, FrameFlag, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { IncomingStream } from "../../../../src/multicast/protocol/transport/incoming_stream.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/reliable_multicast.ts";

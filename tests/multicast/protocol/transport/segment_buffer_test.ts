@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { SegmentBuffer } from "../../../../src/multicast/protocol/transport/segment_buffer.ts";
 
-/** Where a window may begin: at the first segment, where numbers no longer fit into 31 bits, and
- * below the last number that there is. */
+/**
+ * Where a window may begin: at the first segment, where numbers no longer fit into 31 bits, and
+ * below the last number that there is.
+ */
 const STARTS = [1, 2 ** 31 - 300, 2 ** 32 - 50_000];
 
 const payloadOf = (seq: number) => Uint8Array.of(seq % 251, seq % 241);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { listDepartures } from "../../../../src/multicast/protocol/views/view_sync_outbox.ts";
 import type { Member, View } from "../../../../src/multicast/protocol/views/view.ts";
+import { listDepartures } from "../../../../src/multicast/protocol/views/view_sync_outbox.ts";
 
 function member(id: number, incarnation = 0): Member {
   return { id, incarnation, name: `p${id}`, host: "host", port: 1000 + id };

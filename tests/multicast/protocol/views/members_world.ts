@@ -11,13 +11,13 @@ import {
   type FrameOutbox,
   highestSegmentKind,
 } from "../../../../src/multicast/protocol/frame.ts";
+import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
+import type { ViewMessage } from "../../../../src/multicast/protocol/views/view_messages.ts";
 import {
   type ViewSyncEvent,
   ViewSyncGroup,
   type ViewSyncOutbox,
 } from "../../../../src/multicast/protocol/views/view_sync_group.ts";
-import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
-import type { ViewMessage } from "../../../../src/multicast/protocol/views/view_messages.ts";
 import { DatagramReader } from "../../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../../../src/multicast/wire/datagram_writer.ts";
 import {

@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import type { ProcessId } from "../../../../src/base/process.ts";
 import { Random } from "../../../../src/base/random.ts";
-import { ViewChange } from "../../../../src/multicast/protocol/views/view_change.ts";
 import type { View } from "../../../../src/multicast/protocol/views/view.ts";
+import { ViewChange } from "../../../../src/multicast/protocol/views/view_change.ts";
 import type { ViewMessageBody } from "../../../../src/multicast/protocol/views/view_messages.ts";
 
 interface Message {

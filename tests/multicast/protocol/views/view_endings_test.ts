@@ -1,8 +1,4 @@
-/**
- * Views that end at a bad moment, in virtual time.
- *
- * @module
- */
+/** Views that end at a bad moment, in virtual time. */
 
 import assert from "node:assert/strict";
 import type { Order } from "../../../../src/base/process.ts";

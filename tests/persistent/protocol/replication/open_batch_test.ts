@@ -16,11 +16,11 @@ import {
   MAX_ENTRY_BYTES,
   REPLICATION_LIMITS,
 } from "../../../../src/persistent/protocol/replication/limits.ts";
-import { EMPTY_HISTORY, MAX_CHANGED } from "../../../../src/persistent/protocol/store_history.ts";
 import {
   OpenBatch,
   withCopies,
 } from "../../../../src/persistent/protocol/replication/open_batch.ts";
+import { EMPTY_HISTORY, MAX_CHANGED } from "../../../../src/persistent/protocol/store_history.ts";
 import { encodeEntry } from "../../../../src/persistent/wire/stored_data.ts";
 
 /** Numbers and names that take the most bytes. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/os/self_command.ts";
-import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
 import { guardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
+import { guardArgs } from "../../../../src/token_ring/host/guard/guard_entry.ts";
 import { ioTest } from "../../../permissions.ts";
 
 ioTest("a guard whose mpcomm was killed before it connected removes the socket", {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { GuardedCommand } from "../../../../src/token_ring/host/guard/guarded_command.ts";
 import { GuardConnection } from "../../../../src/token_ring/host/guard/guard_connection.ts";
+import { GuardedCommand } from "../../../../src/token_ring/host/guard/guarded_command.ts";
+import { writeExecutable } from "../../../executable_file.ts";
+import { ioTest } from "../../../permissions.ts";
+import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { GuardedProcess, GuardedScript } from "../guarded_process.ts";
 import { Lateness } from "../lateness.ts";
-import { writeExecutable } from "../../../executable_file.ts";
-import { TemporaryFolder } from "../../../temporary_folder.ts";
-import { ioTest } from "../../../permissions.ts";
 
 const NOT_WINDOWS = Deno.build.os !== "windows";
 
