@@ -20,3 +20,9 @@ export const ORDERS = ["none", "fifo", "causal", "lamport", "sequencer"] as cons
 
 /** The order in which a group delivers. */
 export type Order = (typeof ORDERS)[number];
+
+/**
+ * The maximum group size. The acknowledgement vector in each datagram must leave room for a
+ * fragment.
+ */
+export const MAX_GROUP_SIZE = 200;

@@ -47,7 +47,7 @@ export interface RunningForm {
 }
 
 /** This module's path in the source tree. A bundle has another name. */
-const SOURCE_PATH = "/src/core/host/self_command.ts";
+const SOURCE_PATH = "/src/os/self_command.ts";
 
 /**
  * Returns the command that starts mpcomm with `args`, in the same form as the running process.

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { runHere, startHere } from "../core/cli/run_here.ts";
+import { runHere, startHere } from "../cli/run_here.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 

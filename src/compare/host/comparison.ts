@@ -5,9 +5,8 @@
  * a process that then stays silent is abandoned and reported.
  */
 
-import type { Millis } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis } from "../../base/process.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
-import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { pause } from "../../os/pause.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";

@@ -8,13 +8,12 @@
  */
 
 import { findBottleneck } from "../../base/path_state.ts";
-import type { Millis, ProcessId } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
 import type { TracedFault } from "../../history/network_trace.ts";
 import type { Member } from "../../manager/wire/manager_messages.ts";
 import { crashedIn, linksBetween } from "../../multicast/history/fault_trace.ts";
 import { FaultPlayer, isPlanned, plannedMs } from "../../multicast/host/fault_player.ts";
-import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
 import { isQuorum } from "../../multicast/protocol/views/view.ts";
 import {
   MAX_LIVE_EVENTS,

@@ -19,7 +19,7 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
-import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import type { ReportedView } from "../protocol/group_record.ts";
 import type { ForgetRequest } from "../protocol/registry.ts";
 

@@ -2,7 +2,7 @@
 
 import { type Address, formatAddress, isLoopback, unmapHost } from "../../base/address.ts";
 import { fnv1a } from "../../base/fnv.ts";
-import type { Millis, Order } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type Order } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
 import { type Retry, retryWhileUnavailable } from "../../manager/host/manager_client.ts";
 import {
@@ -24,7 +24,6 @@ import type {
   NamedGroupOptions,
   NamedGroupOutbox,
 } from "../protocol/discovery/named_group_options.ts";
-import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import type { GroupStats } from "../protocol/views/group_stats.ts";
 import type { Member, View } from "../protocol/views/view.ts";

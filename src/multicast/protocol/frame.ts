@@ -96,12 +96,6 @@ export const MAX_SEQ = 2 ** 32 - 1;
 
 export const MAX_MESSAGE_BYTES = 2 ** 20;
 
-/**
- * The maximum group size. The acknowledgement vector in each datagram must leave room for a
- * fragment.
- */
-export const MAX_GROUP_SIZE = 200;
-
 export const PROCESS_PHASES = ["handshake", "running", "waiting", "finished"] as const;
 
 /**

@@ -12,7 +12,7 @@
 import type { Address } from "../../base/address.ts";
 import type { DigestSummary } from "../../base/digest_summary.ts";
 import { PATH_LIMITS, type RunPath } from "../../base/path_state.ts";
-import { type Order, ORDERS, type ProcessId } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Order, ORDERS, type ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
 import {
   address,
@@ -30,7 +30,7 @@ import {
   text,
 } from "../../codec/validation.ts";
 import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
-import { MAX_GROUP_SIZE, PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
+import { PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
 import { digest } from "./digest_message.ts";
 import { type Watch, watchFields } from "./liveness_messages.ts";

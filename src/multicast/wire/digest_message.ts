@@ -13,7 +13,7 @@ import {
   number,
   record,
 } from "../../codec/validation.ts";
-import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const seq = integer(0, 2 ** 32 - 1);

@@ -15,7 +15,8 @@ import {
   invalidField,
   text,
 } from "../../codec/validation.ts";
-import { MAX_GROUP_SIZE, MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
+import { MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
 import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 

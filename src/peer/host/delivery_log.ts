@@ -6,9 +6,8 @@
  * delivery, or two for process numbers from 128.
  */
 
-import type { ProcessId } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type ProcessId } from "../../base/process.ts";
 import { DELIVER, type Journal } from "../../history/journal.ts";
-import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
 
 /** The first process number that takes two bytes. */
 const TWO_BYTE_FLAG = 0x80;

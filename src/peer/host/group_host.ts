@@ -1,13 +1,12 @@
 /** Runs the group protocol for one process in one run, on a real socket and a real clock. */
 
 import { isLoopback } from "../../base/address.ts";
-import type { Millis, ProcessId } from "../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import { sum } from "../../base/sum.ts";
 import { DeliveryDigest } from "../../history/delivery_digest.ts";
 import { Journal, type Recorder } from "../../history/journal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
-import { MAX_GROUP_SIZE } from "../../multicast/protocol/frame.ts";
 import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
 import {
   collectGroupStats,

@@ -8,8 +8,8 @@
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
-import type { Millis } from "../../../base/process.ts";
-import { type Frame, MAX_GROUP_SIZE } from "../frame.ts";
+import { MAX_GROUP_SIZE, type Millis } from "../../../base/process.ts";
+import { type Frame } from "../frame.ts";
 import type { Flush } from "./flush.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewMessageBody } from "./view_messages.ts";

@@ -19,9 +19,8 @@
 
 import { assert } from "../../../base/assert.ts";
 import { RetryTimer } from "../../../base/backoff.ts";
-import type { Millis, ProcessId } from "../../../base/process.ts";
+import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../../base/process.ts";
 import { sum } from "../../../base/sum.ts";
-import { MAX_GROUP_SIZE } from "../frame.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
 import type { Accepted, Frozen, ViewMessageBody } from "./view_messages.ts";
 import { hasBrokenLink } from "./view_proposal.ts";

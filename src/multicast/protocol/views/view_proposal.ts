@@ -2,8 +2,7 @@
  * Builds a coordinator's proposal: the members of the next view, and the cut of the current one.
  */
 
-import type { ProcessId } from "../../../base/process.ts";
-import { MAX_GROUP_SIZE } from "../frame.ts";
+import { MAX_GROUP_SIZE, type ProcessId } from "../../../base/process.ts";
 import type { Member, Successor, View } from "./view.ts";
 import type { Frozen } from "./view_messages.ts";
 
