@@ -10,7 +10,7 @@
  * ```
  */
 
-import { inTime } from "./news.ts";
+import { inTime } from "./waiter.ts";
 
 /** Resolves when the file has such a text. */
 export async function untilFile(path: string, isSuch: (text: string) => boolean): Promise<void> {

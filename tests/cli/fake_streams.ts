@@ -1,5 +1,5 @@
 import type { Streams } from "../../src/cli/terminal/streams.ts";
-import { News } from "../news.ts";
+import { News } from "../waiter.ts";
 import type { PrintedEvent } from "./processes.ts";
 
 /** Streams that record their output in order. */

@@ -18,7 +18,7 @@
 
 import assert from "node:assert/strict";
 import { promisedProperties, type RunEvent } from "../../src/report/run_event.ts";
-import { BOUND_MS, News } from "../news.ts";
+import { BOUND_MS, News } from "../waiter.ts";
 import { mpcommWords } from "./mpcomm.ts";
 
 /** A line of JSON that a process printed. */

@@ -1,10 +1,20 @@
 import assert from "node:assert/strict";
+import { MAX_GROUP_SIZE } from "../../src/base/process.ts";
 import { encodeFrame, MAX_FRAME_BYTES } from "../../src/codec/framing.ts";
 import { decodeValue } from "../../src/codec/msgpack.ts";
 import { MAX_DATAGRAM_BYTES } from "../../src/codec/tuples.ts";
 import { MAX_MEMBERS } from "../../src/manager/wire/manager_messages.ts";
-import { Frame, MAX_FRAGMENTS, MAX_GAPS, MAX_MESSAGE_BYTES, MAX_POSITIONS, MAX_SEQ, MAX_TIME, MAX_TIME_JUMP, SegmentKind } from "../../src/multicast/protocol/frame.ts";
-import { MAX_GROUP_SIZE } from "../../src/base/process.ts";
+import {
+  Frame,
+  MAX_FRAGMENTS,
+  MAX_GAPS,
+  MAX_MESSAGE_BYTES,
+  MAX_POSITIONS,
+  MAX_SEQ,
+  MAX_TIME,
+  MAX_TIME_JUMP,
+  SegmentKind,
+} from "../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../src/multicast/protocol/positions.ts";
 import {
   MAX_INTERVAL_MS,

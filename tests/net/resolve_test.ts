@@ -8,7 +8,7 @@ import {
   resolveHost,
   Resolver,
 } from "../../src/net/resolve.ts";
-import { BOUND_MS } from "../news.ts";
+import { BOUND_MS } from "../waiter.ts";
 import { ioTest } from "../permissions.ts";
 
 Deno.test("an IP literal is its own address", async () => {

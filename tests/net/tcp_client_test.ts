@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { connectToAny } from "../../src/net/tcp_client.ts";
-import { BOUND_MS } from "../news.ts";
+import { BOUND_MS } from "../waiter.ts";
 
 const REFUSED = new Deno.errors.ConnectionRefused();
 const NO_ROUTE = Object.assign(new Error("Network is unreachable"), { code: "ENETUNREACH" });

@@ -14,7 +14,7 @@ import { parseLog } from "../../src/history/parse_log.ts";
 import { ProcessKeys } from "../../src/history/process_keys.ts";
 import { asUtf8, decodeText } from "../../src/os/text_source.ts";
 import { formatSecret, parseSecret } from "../../src/codec/encryption/secret.ts";
-import { parseWords } from "../../src/gossip/cli/gossip_words.ts";
+import { parseWords } from "../../src/gossip/cli/word_list.ts";
 import { parseChecksums } from "../../src/lab/cli/hosts/executables.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
 import { checkLoggedRun } from "../../src/multicast/cli/run_verdicts.ts";
@@ -195,7 +195,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a list of words",
-    sources: ["gossip/cli/gossip_words.ts"],
+    sources: ["gossip/cli/word_list.ts"],
     samples: [
       // Any line is a word.
       ["lines", "café\n#1\nname\n", "no newlines", "a comma at the end"],

@@ -3,11 +3,11 @@
  * chat, and the greeting lets both sides detect that. The format is in docs/PROTOCOL.md.
  */
 
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { DATAGRAM_VERSION, numbered, Tuple } from "../../codec/tuples.ts";
 import { integer, inUtf8, text } from "../../codec/validation.ts";
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
-import { MAX_GROUP_SIZE } from "../../base/process.ts";
 
 const KIND = 8;
 

@@ -21,7 +21,7 @@ import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./goss
 import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
-import { loadWords } from "./gossip_words.ts";
+import { loadWords } from "./word_list.ts";
 import { watchMachines } from "./machines_watcher.ts";
 import { selectedReaction } from "./mongering_options.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import { type ProcessIdentity, processIdentity } from "../../codec/process_identity.ts";
 import {
   address,
@@ -19,7 +20,6 @@ import {
   record,
   text,
 } from "../../codec/validation.ts";
-import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import type { ReportedView } from "../protocol/group_record.ts";
 import type { ForgetRequest } from "../protocol/registry.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import type { DigestDelivery, DigestSummary, SenderSummary } from "../../base/digest_summary.ts";
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import {
   array,
   type Check,
@@ -13,7 +14,6 @@ import {
   number,
   record,
 } from "../../codec/validation.ts";
-import { MAX_GROUP_SIZE } from "../../base/process.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const seq = integer(0, 2 ** 32 - 1);

@@ -4,6 +4,7 @@
  * They are rare, so unlike frames they use the msgpack library.
  */
 
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, MessageTuples, Tuple } from "../../codec/tuples.ts";
 import {
@@ -16,7 +17,6 @@ import {
   text,
 } from "../../codec/validation.ts";
 import { MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
-import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
 import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 

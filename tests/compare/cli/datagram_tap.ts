@@ -6,7 +6,7 @@
  * true datagrams at hand to play with.
  */
 
-import { News } from "../../news.ts";
+import { News } from "../../waiter.ts";
 
 /** So many of the last datagrams are kept. */
 const KEPT = 500;

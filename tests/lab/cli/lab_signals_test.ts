@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ProcessTag, RunningProcess, runsOf } from "../../cli/processes.ts";
-import { BOUND_MS } from "../../news.ts";
+import { BOUND_MS } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A run that continues until it is stopped. */

@@ -8,7 +8,7 @@ import {
   runToEnd,
   type StartOptions,
 } from "../../cli/processes.ts";
-import { inTime } from "../../news.ts";
+import { inTime } from "../../waiter.ts";
 
 /** A member's row in the event of `member status`. */
 export interface StatusRow {

@@ -11,7 +11,7 @@ import { Random } from "../../../src/base/random.ts";
 import { checkLinearizability } from "../../../src/judge/checkers/linearizability.ts";
 import type { Operation } from "../../../src/judge/history/operation.ts";
 import { pause } from "../../../src/os/pause.ts";
-import { inTime } from "../../news.ts";
+import { inTime } from "../../waiter.ts";
 import { StoreClient } from "./store_clients.ts";
 import { type Part, PARTS, type Replica, Stores } from "./stores.ts";
 

@@ -10,7 +10,7 @@ import {
 } from "../../../src/member/host/program_member.ts";
 import type { Phase } from "../../../src/member/host/program_readiness.ts";
 import { Authenticator } from "../../../src/net/authenticator.ts";
-import { News } from "../../news.ts";
+import { News } from "../../waiter.ts";
 
 /** An event that a program reads. */
 export type Event = { readonly event: string } & Record<string, unknown>;

@@ -4,8 +4,8 @@ import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.ts";
 import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
+import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
-import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 
 const GROUP = 5;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
 import { MAX_GROUP_SIZE } from "../../../src/base/process.ts";
+import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/codec/framing.ts";
 import {
   decodeControlReply,
   decodeControlRequest,

@@ -1,9 +1,18 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { MAX_GROUP_SIZE } from "../../../src/base/process.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
 import { MAX_DATAGRAM_BYTES } from "../../../src/codec/tuples.ts";
-import { Frame, FrameKind, MAX_FRAGMENTS, MAX_GAPS, MAX_POSITIONS, MAX_SEQ, MAX_TIME, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
-import { MAX_GROUP_SIZE } from "../../../src/base/process.ts";
+import {
+  Frame,
+  FrameKind,
+  MAX_FRAGMENTS,
+  MAX_GAPS,
+  MAX_POSITIONS,
+  MAX_SEQ,
+  MAX_TIME,
+  SegmentKind,
+} from "../../../src/multicast/protocol/frame.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";

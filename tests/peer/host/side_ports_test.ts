@@ -3,7 +3,7 @@ import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datag
 import { DatagramSocket } from "../../../src/net/datagram_socket.ts";
 import { MemberLinks } from "../../../src/peer/host/member_links.ts";
 import { SidePorts } from "../../../src/peer/host/side_ports.ts";
-import { News } from "../../news.ts";
+import { News } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
 
 const RUN = 77;

@@ -16,7 +16,7 @@ import {
   decodeDeliveryMessage,
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
-import { News } from "../../news.ts";
+import { News } from "../../waiter.ts";
 
 /** The protocol requires a heartbeat each second. */
 const HEARTBEAT_MS = 500;

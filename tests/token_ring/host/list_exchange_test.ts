@@ -9,7 +9,7 @@ import {
 } from "../../../src/token_ring/host/ring_machines.ts";
 import type { RingMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { decodeListPart } from "../../../src/token_ring/wire/list_datagrams.ts";
-import { News } from "../../news.ts";
+import { News } from "../../waiter.ts";
 import { RING_MESSAGES } from "../wire/ring_fixture.ts";
 
 const NAMES = ["ada", "ben", "cem", "dan", "eva", "fay", "gil"];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
 import { RingNode, type TokenRingHostOptions } from "../../../src/token_ring/host/ring_node.ts";
+import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
-import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 

@@ -8,8 +8,8 @@ import {
   type RingEvent,
   RingNode,
 } from "../../../src/token_ring/host/ring_node.ts";
+import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
-import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 
 const LEASE_MS = 3000;

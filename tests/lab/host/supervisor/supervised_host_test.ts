@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { closeInput, writeText } from "../../../../src/lab/host/launcher.ts";
 import { SupervisedHost } from "../../../../src/lab/host/supervisor/supervised_host.ts";
+import { inTime } from "../../../waiter.ts";
 import { writeExecutable } from "../../../executable_file.ts";
-import { inTime } from "../../../news.ts";
 import { ioTest } from "../../../permissions.ts";
 import { LocalConnection } from "./local_connection.ts";
 

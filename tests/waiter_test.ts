@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { News } from "./news.ts";
+import { News } from "./waiter.ts";
 
 Deno.test("who waits for news looks at once, and then at all news", async () => {
   const news = new News();

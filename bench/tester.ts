@@ -1,7 +1,7 @@
 /**
  * What `mpcomm test` takes, beside its marks and beside the least that the same work can take.
  *
- * `deno run -A bench/trial.ts [RUNS] [EXECUTABLE]`, by default 3 of `dist/mpcomm`. Needs Python 3.
+ * `deno run -A bench/tester.ts [RUNS] [EXECUTABLE]`, by default 3 of `dist/mpcomm`. Needs Python 3.
  */
 
 import { fileURLToPath } from "node:url";
@@ -45,7 +45,7 @@ async function firstVerdict(): Promise<void> {
 }
 
 async function throughput(): Promise<void> {
-  const { messages } = await test("echo --nodes 5 --time 5s", pathOf("peers/trial/bounce.py"));
+  const { messages } = await test("echo --nodes 5 --time 5s", pathOf("peers/tester/bounce.py"));
   note("messages a second between 5 nodes", "over 50,000", messages / 5);
 }
 
@@ -53,7 +53,7 @@ async function delays(): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-bench-" });
   try {
     const options = `broadcast --nodes 25 --link delay=${DELAY_MS}ms --time 20s`;
-    const { messages, lateMs } = await test(options, pathOf("peers/trial/neighbours.py"), folder);
+    const { messages, lateMs } = await test(options, pathOf("peers/tester/neighbours.py"), folder);
     const times = [...Deno.readDirSync(folder)]
       .flatMap(({ name }) =>
         Deno.readTextFileSync(`${folder}/${name}`).split("\n").filter(Boolean)
@@ -70,7 +70,7 @@ async function delays(): Promise<void> {
 
 async function linearizability(): Promise<void> {
   const options = "lin-kv --clients 50 --link delay=1ms --rate 2100 --time 5s";
-  const { ms, requests } = await test(options, pathOf("peers/trial/one_copy.py"));
+  const { ms, requests } = await test(options, pathOf("peers/tester/one_copy.py"));
   note("`lin-kv`: operations", "", requests.reduce((sum, { asked }) => sum + asked, 0));
   note("all but asking them: start, verdict and end, ms", "under 2,000", ms - 5000);
 }

@@ -3,7 +3,7 @@
  * that has failed goes on for ever.
  *
  * ```ts
- * import { News } from "./news.ts";
+ * import { News } from "./waiter.ts";
  *
  * const lines: string[] = [];
  * const news = new News(() => `lines: ${lines.join()}`);
