@@ -11,18 +11,18 @@ export type Suite = "default" | "system";
 const SYSTEM_TESTS: readonly string[] = [
   // Root, for namespaces, mounts and systemd; and ssh.
   "app/cli/full_disk_test.ts",
-  "persistent/cli/{full,read_only}_store_test.ts",
+  "coordinator/cli/{full,read_only}_store_test.ts",
   "cloud/*_test.ts",
   "docs/{newcomer,typed_*}_test.ts",
   "*/cli/*namespaces_test.ts",
-  "lab/**/{deploy,lab_inventory,ssh_host,ssh_words}_test.ts",
+  "lab/**/{deploy,lab_inventory,ssh_host,ssh_args}_test.ts",
   // A browser.
   "report/page/page_test.ts",
   // NATS.
-  "persistent/*/{acknowledge,jet_stream,migrate,nats_*,replicated}_test.ts",
-  "persistent/cli/outbound_replicated_test.ts",
-  "persistent/**/{backup,stream_copy}_test.ts",
-  "persistent/**/{check,file_repair}_test.ts",
+  "coordinator/**/{acknowledge,jet_stream,migrate,nats_*,replicated}_test.ts",
+  "coordinator/cli/outbound_replicated_test.ts",
+  "coordinator/**/{backup,stream_copy}_test.ts",
+  "coordinator/**/{check,file_repair}_test.ts",
   // Packaging, mutation testing, and the test runner itself.
   "scripts/{compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",
@@ -31,12 +31,12 @@ const SYSTEM_TESTS: readonly string[] = [
   "docs/programs_md_test.ts",
   "member/cli/{leaving,store}_test.ts",
   "persistent/cli/persistent_python_test.ts",
-  "trial/cli/{right_programs,test_command,wrong_programs}_test.ts",
+  "tester/cli/{right_programs,test_command,wrong_programs}_test.ts",
   // Long simulations. Shorter ones of each protocol stay in the default suite.
   "app/cli/{campaigns,simulate_saved}_test.ts",
   "gossip/simulator/{demers_1987,gossip_simulation}_test.ts",
   "member/simulator/member_simulation_test.ts",
-  "multicast/cli/{paths,simulate,simulate_path}_test.ts",
+  "multicast/cli/{simulate,simulate_path}_test.ts",
   "multicast/protocol/views/{paths,survivors}_test.ts",
   "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",
   "persistent/simulator/replicated_simulation_test.ts",
@@ -45,8 +45,8 @@ const SYSTEM_TESTS: readonly string[] = [
   "lab/cli/lab_faults_test.ts",
   "member/cli/operator_test.ts",
   "member/client/group_test.ts",
-  "multicast/cli/{compare_faults,orders,runs}_test.ts",
-  "multicast/host/lasting_group_test.ts",
+  "compare/cli/{compare_faults,orders,paths,runs}_test.ts",
+  "peer/host/view_sync_group_test.ts",
   "persistent/cli/persistent_kills_test.ts",
 ];
 
