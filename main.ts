@@ -28,15 +28,15 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/peer/cli/peer_command.ts"),
   },
   "compare": {
-    brief: "Run the registered processes and judge their logs",
+    brief: "Run the registered processes and check their logs",
     load: () => import("./src/compare/cli/compare_command.ts"),
   },
   "judge": {
-    brief: "Say whether a store answered as if there were one copy",
+    brief: "Check a history for linearizability",
     load: () => import("./src/judge/cli/judge_command.ts"),
   },
   "test": {
-    brief: "Run anybody's program under faults, and judge it",
+    brief: "Test your own program under injected faults",
     load: () => import("./src/tester/cli/test_command.ts"),
   },
   "chat": {
@@ -44,11 +44,11 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/chat/cli/chat_command.ts"),
   },
   "member": {
-    brief: "Take part in a group for a program in any language",
+    brief: "Join a group on behalf of a program in any language",
     load: () => import("./src/member/cli/member_command.ts"),
   },
   "member status": {
-    brief: "Show a view, and whom it waits for",
+    brief: "Show a group's view, and the members it waits for",
     load: () => import("./src/member/cli/member_status_command.ts"),
   },
   "member remove": {
@@ -64,7 +64,7 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/coordinator/cli/coordinator_status_command.ts"),
   },
   "coordinator remove": {
-    brief: "Remove a member that won't come back",
+    brief: "Remove a member permanently",
     load: () => import("./src/coordinator/cli/coordinator_remove_command.ts"),
   },
   "coordinator backup": {
@@ -72,7 +72,7 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/coordinator/cli/coordinator_backup_command.ts"),
   },
   "coordinator restore": {
-    brief: "Make its store from a backup",
+    brief: "Restore its store from a backup",
     load: () => import("./src/coordinator/cli/coordinator_restore_command.ts"),
   },
   "coordinator check": {
@@ -84,7 +84,7 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/coordinator/cli/coordinator_migrate_command.ts"),
   },
   "participant": {
-    brief: "Take part in a persistent multicast, and catch up",
+    brief: "Send and receive persistent multicasts",
     load: () => import("./src/participant/cli/participant_command.ts"),
   },
   "log": {
@@ -100,7 +100,7 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/gossip/cli/gossip_command.ts"),
   },
   "simulate": {
-    brief: "Run a protocol in a simulated world, with faults",
+    brief: "Simulate a protocol under injected faults",
     load: () => import("./src/app/cli/simulate_command.ts"),
   },
   "simulate order": {
@@ -128,11 +128,11 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/gossip/cli/simulate_gossip_command.ts"),
   },
   "secret": {
-    brief: "Make a secret that closes a group to strangers",
+    brief: "Generate a shared secret for a group",
     load: () => import("./src/cli/secret_command.ts"),
   },
   "report": {
-    brief: "Make a page with pictures from the logs of runs",
+    brief: "Generate an HTML report from the logs of runs",
     load: () => import("./src/app/cli/report_command.ts"),
   },
   "help": {

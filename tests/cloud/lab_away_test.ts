@@ -5,8 +5,8 @@ import { IS_FROM_SOURCE } from "../cli/mpcomm.ts";
 import { assertClean, runsOf } from "../cli/processes.ts";
 import { readReport } from "../cli/reports.ts";
 import { runHere } from "../cli/run_here.ts";
-import { inTime } from "../waiter.ts";
 import { ioTest } from "../permissions.ts";
+import { inTime } from "../waiter.ts";
 import { assertClear, getShared, Laptop } from "./laptop.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
 

@@ -5,8 +5,8 @@ import { fileURLToPath } from "node:url";
 import { ownPlatform } from "../../src/lab/cli/hosts/executables.ts";
 import { mpcommWords } from "../cli/mpcomm.ts";
 import { Program, RunningProcess, runToEnd } from "../cli/processes.ts";
-import { BOUND_MS } from "../waiter.ts";
 import { writeExecutable } from "../executable_file.ts";
+import { BOUND_MS } from "../waiter.ts";
 import { output } from "./ssh_host.ts";
 import { SHARED_EXECUTABLE, type SshHost, type SshHosts } from "./ssh_hosts.ts";
 

@@ -2,8 +2,8 @@
 
 import { fileURLToPath } from "node:url";
 import type { Machine } from "../cli/network_namespaces.ts";
-import { inTime } from "../waiter.ts";
 import { writeExecutable } from "../executable_file.ts";
+import { inTime } from "../waiter.ts";
 
 /** Where a host keeps what belongs to the test and not to its user. */
 const OWN = "/run/ssh-host";

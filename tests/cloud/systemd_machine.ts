@@ -5,8 +5,8 @@
 
 import { fileURLToPath } from "node:url";
 import { basename, dirname, join } from "node:path";
-import { BOUND_MS } from "../waiter.ts";
 import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../permissions.ts";
+import { BOUND_MS } from "../waiter.ts";
 
 const SCRIPT = fileURLToPath(new URL("systemd_machine.sh", import.meta.url));
 

@@ -8,8 +8,8 @@ import {
   resolveHost,
   Resolver,
 } from "../../src/net/resolve.ts";
-import { BOUND_MS } from "../waiter.ts";
 import { ioTest } from "../permissions.ts";
+import { BOUND_MS } from "../waiter.ts";
 
 Deno.test("an IP literal is its own address", async () => {
   for (const host of ["127.0.0.1", "0.0.0.0", "::1", "::", "2001:db8::1"]) {

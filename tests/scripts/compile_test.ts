@@ -7,9 +7,9 @@ import { compile } from "../../scripts/compile.ts";
 import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
 import { VERSION } from "../../src/cli/version.ts";
-import { BOUND_MS } from "../waiter.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
+import { BOUND_MS } from "../waiter.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
 

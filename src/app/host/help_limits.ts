@@ -8,7 +8,8 @@ export { MAX_FRAME_BYTES } from "../../codec/framing.ts";
 export { MAX_MEMBERS as MAX_MANAGED } from "../../manager/wire/manager_messages.ts";
 export { MAX_GOSSIP_BYTES } from "../../gossip/wire/gossip_messages.ts";
 export { MAX_LINE_BYTES as MAX_CHAT_LINE_BYTES } from "../../chat/wire/chat_messages.ts";
-export { MAX_GROUP_SIZE, MAX_MESSAGE_BYTES } from "../../multicast/protocol/frame.ts";
+export { MAX_GROUP_SIZE } from "../../base/process.ts";
+export { MAX_MESSAGE_BYTES } from "../../multicast/protocol/frame.ts";
 export {
   MAX_MEMBERS as MAX_GOSSIP_NODES,
   MAX_RUMOR_BYTES,

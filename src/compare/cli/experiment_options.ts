@@ -1,6 +1,7 @@
 /** The options that `compare` and `lab` share: the workload of a run, and its live page. */
 
 import { type Address, formatAddress } from "../../base/address.ts";
+import { MAX_GROUP_SIZE } from "../../base/process.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
 import { defaulted, maybe, toggle } from "../../cli/options.ts";
 import { listenAddress } from "../../cli/values/address.ts";
@@ -17,8 +18,6 @@ const MIB_BYTES = 1024 * 1024;
 
 /** The range of `--messages`. */
 export const MESSAGE_COUNT_RANGE = { min: 0, max: 10_000_000 };
-
-const MAX_GROUP_SIZE = 200;
 
 /** The values of `--log`. */
 const LOG_MODES = ["full", "none"] as const;

@@ -21,9 +21,9 @@ import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./goss
 import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
-import { loadWords } from "./word_list.ts";
 import { watchMachines } from "./machines_watcher.ts";
 import { selectedReaction } from "./mongering_options.ts";
+import { loadWords } from "./word_list.ts";
 
 /** Runs a node until it is stopped. Returns the exit code. */
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {

@@ -9,12 +9,12 @@ import dashboard from "../../../examples/monitoring/dashboard.json" with { type:
 import ruleFile from "../../../examples/monitoring/mpcomm.rules.yml" with { type: "text" };
 import type { Program } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips } from "../../gossip/cli/gossips.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
+import { BOUND_MS } from "../../waiter.ts";
 import { knownMetrics, metricsIn } from "./known_metrics.ts";
 
 const FOLDER = fileURLToPath(new URL("../../../examples/monitoring/", import.meta.url));

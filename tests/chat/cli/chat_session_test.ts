@@ -7,8 +7,8 @@ import { LINE_LENGTH_MAX } from "../../../src/cli/terminal/line_reader.ts";
 import { Terminal } from "../../../src/cli/terminal/terminal.ts";
 import type { Presence } from "../../../src/multicast/protocol/discovery/named_group_events.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
-import { News } from "../../waiter.ts";
 import { VirtualClock } from "../../os/virtual_clock.ts";
+import { News } from "../../waiter.ts";
 
 const NEVER = new AbortController().signal;
 

@@ -7,9 +7,9 @@ import { multicastReport } from "../../../src/multicast/cli/multicast_report.ts"
 import { Authenticator } from "../../../src/net/authenticator.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
-import { News } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
 import { finishedRun } from "../../report/page/live_feed.ts";
+import { News } from "../../waiter.ts";
 import { look, ofType } from "./live_viewer.ts";
 
 const NEVER = new AbortController().signal;

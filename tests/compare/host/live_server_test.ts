@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
 import { LiveFeed, type LiveFeedOptions } from "../../../src/compare/host/live_feed.ts";
 import { LiveServer } from "../../../src/compare/host/live_server.ts";
-import { inTime } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
+import { inTime } from "../../waiter.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 

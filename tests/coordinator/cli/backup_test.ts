@@ -12,11 +12,11 @@ import { call } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { type Ending, runToEnd } from "../../cli/processes.ts";
 import { refuses, runHere, startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
 import { got, PersistentGroup, runCommands } from "../../persistent/cli/persistent_group.ts";
 import { NATS_SERVER, NatsCluster } from "../../persistent/nats_cluster.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { BOUND_MS } from "../../waiter.ts";
 import {
   contentsOf,
   contentsWith,

@@ -10,11 +10,11 @@ import {
 import { RunningProcess } from "../../cli/processes.ts";
 import { startHere } from "../../cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../cli/small_disk.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { runCommands } from "../../persistent/cli/persistent_group.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 const SIZE_BYTES = 2 * 1024 * 1024;
 

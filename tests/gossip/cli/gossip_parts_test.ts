@@ -8,15 +8,15 @@ import { assertCanAdd } from "../../../src/gossip/cli/gossip_machines.ts";
 import { GossipOutput } from "../../../src/gossip/cli/gossip_output.ts";
 import { type GossipPort, GossipSession } from "../../../src/gossip/cli/gossip_session.ts";
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
-import { loadWords } from "../../../src/gossip/cli/word_list.ts";
 import { watchMachines } from "../../../src/gossip/cli/machines_watcher.ts";
+import { loadWords } from "../../../src/gossip/cli/word_list.ts";
 import type { GossipReport, Rumor } from "../../../src/gossip/host/gossip_host.ts";
 import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";
 import { FakeStreams } from "../../cli/fake_streams.ts";
 import type { PrintedEvent } from "../../cli/processes.ts";
 import { inFolder } from "../../cli/reports.ts";
-import { News } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
+import { News } from "../../waiter.ts";
 
 const REPORT: GossipReport = {
   unheard: 0,

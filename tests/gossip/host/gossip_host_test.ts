@@ -9,9 +9,9 @@ import {
   MAX_RUMOR_BYTES,
 } from "../../../src/gossip/host/gossip_host.ts";
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
-import { BOUND_MS, News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { BOUND_MS, News } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** The options that a test may override. */

@@ -10,9 +10,9 @@ import type { GossipMessage } from "../../../src/gossip/protocol/messages.ts";
 import { encodeGossip, MAX_GOSSIP_BYTES } from "../../../src/gossip/wire/gossip_messages.ts";
 import type { LinkSpec } from "../../../src/net/emulation/link_spec.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
-import { BOUND_MS, News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { BOUND_MS, News } from "../../waiter.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 
 /** A transport, and the calls to its handler. */

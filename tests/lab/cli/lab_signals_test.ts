@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ProcessTag, RunningProcess, runsOf } from "../../cli/processes.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 /** A run that continues until it is stopped. */
 const LONG = [

@@ -19,8 +19,8 @@ import {
 } from "../../../src/manager/wire/manager_messages.ts";
 import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { decodeSizeAnswer, encodeSizeProbe } from "../../../src/multicast/wire/probe_datagram.ts";
 import { startHere } from "../../cli/run_here.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 ioTest("a program may send final messages after its member was asked to stop", async () => {
   using folder = new TemporaryFolder();

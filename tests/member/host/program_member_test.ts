@@ -5,9 +5,9 @@ import { once } from "node:events";
 import { PassThrough, Writable } from "node:stream";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { Registration } from "../../../src/manager/host/manager_client.ts";
-import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { News } from "../../waiter.ts";
 import { TestProgram, withManager } from "./test_program.ts";
 
 ioTest(

@@ -18,9 +18,9 @@ import { externalHosts } from "../../../src/net/own_addresses.ts";
 import { TcpServer } from "../../../src/net/tcp_server.ts";
 import { pause } from "../../../src/os/pause.ts";
 import { ownIdentity } from "../../../src/os/process_identity.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 

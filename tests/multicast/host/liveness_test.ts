@@ -4,9 +4,9 @@ import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/net/tcp_server.ts";
 import { ownIdentity, type ProcessIdentity } from "../../../src/os/process_identity.ts";
-import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { News } from "../../waiter.ts";
 
 const GROUP = 5;
 const SELF: Member = { id: 0, incarnation: 0, name: "a", host: "127.0.0.1", port: 1 };

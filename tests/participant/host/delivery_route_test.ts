@@ -11,11 +11,11 @@ import {
   type ParticipantHostOptions,
 } from "../../../src/participant/host/participant_host.ts";
 import { isOutbound } from "../../../src/persistent/protocol/outbound_address.ts";
-import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TcpProxy } from "../../persistent/host/tcp_proxy.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { News } from "../../waiter.ts";
 import { FakeCoordinator, ok } from "./fake_coordinator.ts";
 
 function unusedAddress(): Address {

@@ -9,8 +9,8 @@ import { GroupHost } from "../../../src/peer/host/group_host.ts";
 import { Payloads } from "../../../src/peer/host/payload.ts";
 import { NaiveClient } from "../../docs/naive_client.ts";
 import { NaiveSeal } from "../../docs/naive_seal.ts";
-import { News } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
+import { News } from "../../waiter.ts";
 
 const ANY = { host: "127.0.0.1", port: 0 };
 const PAYLOAD_BYTES = 40;

@@ -14,8 +14,8 @@ import {
 import { connectTcp } from "../../../src/net/tcp_client.ts";
 import type { TcpConnection } from "../../../src/net/tcp_connection.ts";
 import { appendChunk, appendView } from "../../../src/peer/host/journal_transfer.ts";
-import { News } from "../../waiter.ts";
 import { freePorts } from "../../free_ports.ts";
+import { News } from "../../waiter.ts";
 
 const LIMITS = { processes: 200, maxEvents: 10_000_000 };
 

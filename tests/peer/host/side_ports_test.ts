@@ -3,8 +3,8 @@ import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datag
 import { DatagramSocket } from "../../../src/net/datagram_socket.ts";
 import { MemberLinks } from "../../../src/peer/host/member_links.ts";
 import { SidePorts } from "../../../src/peer/host/side_ports.ts";
-import { News } from "../../waiter.ts";
 import { ioTest } from "../../permissions.ts";
+import { News } from "../../waiter.ts";
 
 const RUN = 77;
 const SELF = 0;

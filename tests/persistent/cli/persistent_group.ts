@@ -13,8 +13,8 @@ import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_
 import { ask, Programs } from "../../cli/nodes.ts";
 import { type PrintedEvent, type Program, RunningProcess } from "../../cli/processes.ts";
 import { runHere, startHere } from "../../cli/run_here.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 /** A line of a participant's log. */
 export interface LoggedMessage {

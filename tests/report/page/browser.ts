@@ -16,8 +16,8 @@ import type { Browser, Page } from "playwright-core";
 import { CHROMIUM_ARGS, findChromium } from "../../../scripts/chromium.ts";
 import { htmlReport } from "../../../src/report/html_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
-import { BOUND_MS } from "../../waiter.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { BOUND_MS } from "../../waiter.ts";
 
 export interface PageOptions {
   readonly width?: number;

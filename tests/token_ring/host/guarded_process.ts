@@ -10,8 +10,8 @@ import {
   type CommandExit,
   GuardedCommand,
 } from "../../../src/token_ring/host/guard/guarded_command.ts";
-import { News } from "../../waiter.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { News } from "../../waiter.ts";
 import type { Plan } from "./guarded_command_fixture.ts";
 
 /** Prepended to each script: opens the witness as descriptor 9. */

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
 import { RingNode, type TokenRingHostOptions } from "../../../src/token_ring/host/ring_node.ts";
-import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { News } from "../../waiter.ts";
 
 /** Nodes with one-letter names, whose machines files change. */
 class Machines implements AsyncDisposable {

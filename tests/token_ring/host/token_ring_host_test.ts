@@ -8,9 +8,9 @@ import {
   type RingEvent,
   RingNode,
 } from "../../../src/token_ring/host/ring_node.ts";
-import { News } from "../../waiter.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
+import { News } from "../../waiter.ts";
 
 const LEASE_MS = 3000;
 

@@ -114,7 +114,7 @@ function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.M
       y: ({ bar }: BarLabel) => middle(bar),
       textAnchor: "start",
       text: ({ bar }: BarLabel) => bar.label,
-      fill: ({ bar }: BarLabel) => bar.ink,
+      fill: ({ bar }: BarLabel) => bar.labelColor,
       ...halo,
     });
   return [
@@ -169,8 +169,8 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       x: "at",
       stroke: "color",
       strokeWidth: 1.6,
-      y1: ({ lane, place: y }: LaneMark) => lane + y - 0.14,
-      y2: ({ lane, place: y }: LaneMark) => lane + y + 0.14,
+      y1: ({ lane, y }: LaneMark) => lane + y - 0.14,
+      y2: ({ lane, y }: LaneMark) => lane + y + 0.14,
       render: clickable(ticks),
     }),
     Plot.dot(others, {
@@ -181,7 +181,7 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       // A diamond may be on a bar of its own colour.
       stroke: ({ isFilled, symbol, color }) =>
         isFilled && symbol === "diamond" ? "var(--bg)" : color,
-      y: ({ lane, place: y }: LaneMark) => lane + y,
+      y: ({ lane, y }: LaneMark) => lane + y,
       fill: ({ isFilled, color }) => isFilled ? color : "var(--bg)",
       render: clickable(others),
     }),

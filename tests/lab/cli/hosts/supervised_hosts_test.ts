@@ -4,9 +4,9 @@ import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts"
 import { SupervisedHosts } from "../../../../src/lab/cli/hosts/supervised_hosts.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { FakeStreams } from "../../../cli/fake_streams.ts";
-import { inTime } from "../../../waiter.ts";
 import { ioTest } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { inTime } from "../../../waiter.ts";
 import { LocalConnection } from "../../host/supervisor/local_connection.ts";
 
 const ignore = Deno.build.os === "windows";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { closeInput, writeText } from "../../../../src/lab/host/launcher.ts";
 import { SupervisedHost } from "../../../../src/lab/host/supervisor/supervised_host.ts";
-import { inTime } from "../../../waiter.ts";
 import { writeExecutable } from "../../../executable_file.ts";
 import { ioTest } from "../../../permissions.ts";
+import { inTime } from "../../../waiter.ts";
 import { LocalConnection } from "./local_connection.ts";
 
 /** Calls back with a host whose connections are made by `connect`, and the folder for its files. */
