@@ -52,7 +52,7 @@ try {
   for (let run = 1; run <= Number(runs); run++) {
     for (const [i, line] of lines.entries()) {
       complain(`run ${run} of ${runs}: ${line.what}`);
-      // Whoever comes first has the colder machine.
+      // The variant that runs first finds the machine's caches cold.
       for (const isClosed of run % 2 === 0 ? [true, false] : [false, true]) {
         results[i]![isClosed ? "closed" : "open"].push(await line.measure(isClosed));
       }

@@ -27,7 +27,7 @@ async function measure(wanted: readonly string[]): Promise<number> {
   const names = WITH_BASELINE.map(([protocol]) => protocol!);
   const unknown = wanted.find((name) => !names.includes(name));
   if (unknown !== undefined) throw new UsageError(`There is no simulator ${unknown}`);
-  const usual = JSON.parse(await Deno.readTextFile(FILE));
+  const baseline = JSON.parse(await Deno.readTextFile(FILE));
   for (const words of WITH_BASELINE) {
     if (wanted.length > 0 && !wanted.includes(words[0]!)) continue;
     const name = words.filter((word) => !word.startsWith("-")).join(" ");
@@ -41,8 +41,8 @@ async function measure(wanted: readonly string[]): Promise<number> {
     // That the costs have changed is why they are measured.
     const broken = events.find(({ promised, property }) => promised && property !== "costs");
     if (broken !== undefined) throw new Error(`${broken.property} was violated: ${broken.replay}`);
-    usual[name] = totals.costs;
-    await Deno.writeTextFile(FILE, inLines(JSON.stringify(usual)));
+    baseline[name] = totals.costs;
+    await Deno.writeTextFile(FILE, inLines(JSON.stringify(baseline)));
   }
   return 0;
 }

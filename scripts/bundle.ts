@@ -72,7 +72,7 @@ export async function bundleModules(entry: string, target: string, main: string)
     modules.set(name, withLazyRequire(withoutCachePath(await Deno.readTextFile(path), cache)));
     await Deno.remove(path);
   }
-  const renamed = withLastingNames(modules, `${parse(entry).name}.js`, main);
+  const renamed = withStableNames(modules, `${parse(entry).name}.js`, main);
   for (const [name, text] of renamed) await Deno.writeTextFile(join(target, name), text);
   await assertSelfContained(join(target, main));
 }
@@ -84,7 +84,7 @@ const IMPORTED = /(?<=")\.\/([\w.-]+?)(?:-[0-9A-Z]{8})?\.js(?=")/g;
  * Names modules by their position in the program. The bundler's names depend on its comments,
  * which mention folders of this machine.
  */
-function withLastingNames(
+function withStableNames(
   modules: ReadonlyMap<string, string>,
   entry: string,
   main: string,

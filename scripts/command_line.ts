@@ -3,7 +3,7 @@
 import process from "node:process";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
-/** A mistake in the command line. */
+/** An invalid command line. */
 export class UsageError extends Error {}
 
 /** Reads the options `args`. Throws a {@linkcode UsageError} for any not in `options`. */

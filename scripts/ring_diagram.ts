@@ -23,7 +23,7 @@ const BLOCK = /```mermaid\nstateDiagram-v2\n[^`]*```/;
 
 /** What events are called in the picture. */
 const EVENTS: Readonly<Record<keyof typeof RING_EVENT_TABLE, string>> = {
-  started: "somebody else starts",
+  started: "another node starts",
   granted: "the token is here",
   lost: "the lease is lost",
 };

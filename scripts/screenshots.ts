@@ -22,7 +22,10 @@ const MARGIN = 12;
 
 /** A report to take pictures of. */
 interface Subject {
-  /** Its arguments, without `--report`. Exit code 3 is as good as 0: it shows a mistake. */
+  /**
+   * Its arguments, without `--report`. Exit code 3 is accepted too: the page then shows a
+   * violation.
+   */
   readonly args: readonly string[];
   readonly width: number;
   /** The parts of the page, and their picture files. */

@@ -1,6 +1,6 @@
 /**
- * Characters for texts that are drawn at random. What fast-check has for that (`unit: "binary"`) takes
- * more than a second to make its tables, in every file of tests anew.
+ * Characters for random texts. fast-check's own (`unit: "binary"`) takes more than a second to
+ * build its tables, in every test file.
  *
  * ```ts
  * import fc from "fast-check";

@@ -1,9 +1,10 @@
 /**
  * Executable files that tests write and run.
  *
- * Whoever starts a process lends it all open files for a moment. While tests run beside each other in
- * one process, that may be the file that another test is just writing, and the system runs no file that
- * anybody has open for writing ("Text file busy"). So a child writes it, which starts nobody.
+ * A child process briefly inherits all open files of its parent. With tests running concurrently in
+ * one process, that may include a file that another test is writing, and the system refuses to run
+ * a file that is open for writing ("Text file busy"). So the file is written by a child that starts
+ * no processes.
  */
 
 import assert from "node:assert/strict";

@@ -1,14 +1,13 @@
 /**
- * How tests wait: for events, by looking again whenever there is news, and never so long that a test
- * that has failed goes on for ever.
+ * Lets tests wait for a condition, which is checked after every event, with a timeout.
  *
  * ```ts
- * import { News } from "./waiter.ts";
+ * import { Waiter } from "./waiter.ts";
  *
  * const lines: string[] = [];
- * const news = new News(() => `lines: ${lines.join()}`);
- * setTimeout(() => (lines.push("ready"), news.tell()));
- * await news.until('"ready"', () => lines.includes("ready"));
+ * const waiter = new Waiter(() => `lines: ${lines.join()}`);
+ * setTimeout(() => (lines.push("ready"), waiter.notify()));
+ * await waiter.until('"ready"', () => lines.includes("ready"));
  * ```
  */
 
@@ -18,12 +17,12 @@ export const BOUND_MS = 300_000;
 /** What there is as long as there is nothing. */
 type Nothing = undefined | null | false;
 
-/** News of something that tests wait for. */
+/** A condition variable for tests. */
 export class News {
   readonly #state: () => string;
   readonly #boundMs: number;
   readonly #watchers = new Set<() => void>();
-  #isTold = false;
+  #isNotified = false;
   #isOver = false;
 
   /** `state` says for an error what there is instead of what was awaited. */
@@ -32,30 +31,30 @@ export class News {
     this.#boundMs = boundMs;
   }
 
-  /** Whether no more news can come. */
+  /** Whether no more events can come. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
   /** Lets those who wait look again, but not in the middle of what happens at once. */
   tell(): void {
-    if (this.#isTold) return;
-    this.#isTold = true;
+    if (this.#isNotified) return;
+    this.#isNotified = true;
     queueMicrotask(() => {
-      this.#isTold = false;
+      this.#isNotified = false;
       for (const look of this.#watchers) look();
     });
   }
 
-  /** Tells the last news: who finds nothing now waits in vain. */
+  /** Signals the last event. A condition that is still false then fails. */
   end(): void {
     this.#isOver = true;
     this.tell();
   }
 
   /**
-   * Looks now and at all news, until there is something. Throws an `Error` if nothing more can come,
-   * or it takes too long.
+   * Checks the condition now and after each event. Throws if no more events can come, or on a
+   * timeout.
    */
   async until<T>(what: string, find: () => T | Nothing): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();

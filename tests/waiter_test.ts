@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { News } from "./waiter.ts";
 
-Deno.test("who waits for news looks at once, and then at all news", async () => {
-  const news = new News();
-  assert.equal(await news.until("a number", () => 0), 0);
+Deno.test("a waiter checks immediately, and then after each event", async () => {
+  const waiter = new News();
+  assert.equal(await waiter.until("a number", () => 0), 0);
   let count = 0;
   const seen: number[] = [];
-  const found = news.until("five", () => (seen.push(count), count >= 5 ? "five" : null));
+  const found = waiter.until("five", () => (seen.push(count), count >= 5 ? "five" : null));
   for (const more of [2, 1, 2]) {
     // What happens at once is looked at once, when it has happened.
-    for (let i = 0; i < more; i++) (count++, news.tell());
+    for (let i = 0; i < more; i++) (count++, waiter.tell());
     await Promise.resolve();
   }
   assert.equal(await found, "five");
   assert.deepEqual(seen, [0, 2, 3, 5]);
 });
 
-Deno.test("who waits in vain is told what there is instead", async () => {
-  const news = new News(() => "There is bread", 1);
-  await assert.rejects(news.until("cake", () => false), {
+Deno.test("a failed wait reports the actual state", async () => {
+  const waiter = new News(() => "There is bread", 1);
+  await assert.rejects(waiter.until("cake", () => false), {
     message: "After 1 ms there is no cake. There is bread",
   });
   const waiting = new News(() => "There is bread");

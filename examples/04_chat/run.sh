@@ -9,9 +9,9 @@ trap 'exit 1' INT TERM
 
 # Waits, five minutes at most, until so many lines of a file match.
 until_says() {
-  patience=600
+  tries=600
   until [ "$(grep -csE "$2" "$3")" -ge "$1" ] 2>/dev/null; do
-    [ $((patience -= 1)) -gt 0 ] || { echo "Not there: $2 in $3" >&2; cat "$3" >&2; exit 1; }
+    [ $((tries -= 1)) -gt 0 ] || { echo "Not there: $2 in $3" >&2; cat "$3" >&2; exit 1; }
     sleep 0.5
   done
 }

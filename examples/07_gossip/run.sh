@@ -13,9 +13,9 @@ lines() {
 
 # Waits until so many do, five minutes at most.
 until_lines() {
-  patience=600
+  tries=600
   until [ "$(lines "$2" "$3")" -ge "$1" ] 2>/dev/null; do
-    [ $((patience -= 1)) -gt 0 ] || { echo "Not $1 times: $3" >&2; cat "$dir/$2.out" >&2; exit 1; }
+    [ $((tries -= 1)) -gt 0 ] || { echo "Not $1 times: $3" >&2; cat "$dir/$2.out" >&2; exit 1; }
     sleep 0.5
   done
 }

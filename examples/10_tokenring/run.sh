@@ -9,9 +9,9 @@ trap 'exit 1' INT TERM
 
 # Waits until a file says something, five minutes at most.
 until_says() {
-  patience=600
+  tries=600
   until grep -qsE "$1" "$2"; do
-    [ $((patience -= 1)) -gt 0 ] || { echo "Not there: $1 in $2" >&2; cat "$2" >&2; exit 1; }
+    [ $((tries -= 1)) -gt 0 ] || { echo "Not there: $1 in $2" >&2; cat "$2" >&2; exit 1; }
     sleep 0.5
   done
 }

@@ -29,7 +29,7 @@ LONGEST = 1_000_000
 EVENTS_MAX = 10_000
 UNREADY_EVENTS_MAX = 4
 
-# asyncio takes 256 KiB for each read. Linux finds them anew each time, until as much was once given back.
+# asyncio allocates 256 KiB per read. glibc maps that afresh each time, until a block as large was freed.
 bytes(2**20)
 
 

@@ -13,9 +13,9 @@ go build -o "$dir/counter" counter.go mpcomm.go || exit
 
 # Waits until a command succeeds, five minutes at most.
 until_done() {
-  patience=600
+  tries=600
   until "$@" >"$dir/answer" 2>&1; do
-    [ $((patience -= 1)) -gt 0 ] || { cat "$dir"/*.out >&2; exit 1; }
+    [ $((tries -= 1)) -gt 0 ] || { cat "$dir"/*.out >&2; exit 1; }
     # If a port was taken after all, try again with others.
     grep -qs 'in use' "$dir"/*.out && { sh "$0"; exit; }
     sleep 0.5

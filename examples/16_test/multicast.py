@@ -7,7 +7,7 @@ from node import Node
 
 
 class Reliable(Node):
-    """Nodes tell each other what they have, and whoever has more sends it on."""
+    """Nodes tell each other what they have, and a node that has more sends it on."""
 
     def start(self):
         self.known = {name: {} for name in self.names}  # Messages by origin and number, from 1.

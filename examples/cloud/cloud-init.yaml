@@ -171,7 +171,7 @@ write_files:
       KillMode=mixed
       TimeoutStopSec=20s
       SuccessExitStatus=143
-      # 2 says that usage or a file is wrong: another start can't mend that. Anything else it may.
+      # Exit code 2 means wrong usage or a bad file, which a restart can't fix.
       Restart=on-failure
       RestartPreventExitStatus=2
       RestartSec=5s
@@ -214,7 +214,7 @@ write_files:
     content: |
       # A node of a token ring, as a service: `systemctl enable --now mpcomm-tokenring@NAME`, where NAME is this
       # machine's in /etc/mpcomm/machines.txt. Its votes are in /var/lib/mpcomm/tokenring, by which a restart
-      # can't vote twice. --start makes the token if there has never been one, whoever is first. Settings are
+      # can't vote twice. --start makes the token if there has never been one, on the first node. Settings are
       # in /etc/mpcomm/tokenring.env, all of them optional: MPCOMM_MACHINES, another file, and
       # MPCOMM_OPTIONS, such as --lease 3s (the same at all nodes).
 
@@ -249,7 +249,7 @@ write_files:
       KillMode=mixed
       TimeoutStopSec=20s
       SuccessExitStatus=143
-      # 2 says that usage or a file is wrong: another start can't mend that. Anything else it may.
+      # Exit code 2 means wrong usage or a bad file, which a restart can't fix.
       Restart=on-failure
       RestartPreventExitStatus=2
       RestartSec=5s
@@ -334,7 +334,7 @@ write_files:
       KillMode=mixed
       TimeoutStopSec=20s
       SuccessExitStatus=143
-      # 2 says that usage or a file is wrong: another start can't mend that. Anything else it may.
+      # Exit code 2 means wrong usage or a bad file, which a restart can't fix.
       Restart=on-failure
       RestartPreventExitStatus=2
       RestartSec=5s

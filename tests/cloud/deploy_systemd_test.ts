@@ -11,7 +11,7 @@ ioTest(`what is deployed where systemd is are transient units${skipped}`, {
 }, async () => {
   await using site = await DeployedHosts.create(1);
   await using machine = await SystemdMachine.boot({}, "/bin/true");
-  // Whoever logs in gets there.
+  // Every login gets there.
   const shell = machine.inside(["env", "HOME=/var/lib", "sh", "-c"]);
   await site.atLogin("a", `exec ${shell.join(" ")} "$3"`);
   await site.deploy(0, "up");

@@ -50,12 +50,12 @@ ioTest(
   },
 );
 
-/** Whoever can log in to a host can reach the group from the laptop, and nobody else. */
+/** Only a user who can log in to a host can reach the group from the laptop. */
 async function assertClosed({ all, config, laptop }: SshHosts, { folder }: Laptop): Promise<void> {
   const { prefix } = laptop;
   const list = ["manager", "list", "--manager", `${all[0]!.machine.address}:5678`];
-  const stranger = await runToEnd(list, { prefix });
-  assertRefused(stranger, 1, /this group is closed: give its secret with --secret-file/);
+  const outsider = await runToEnd(list, { prefix });
+  assertRefused(outsider, 1, /this group is closed: give its secret with --secret-file/);
   const key = `${folder}/group.key`;
   await output([...prefix, "scp", "-F", config, "host1:mpcomm-deploy/run/manager.secret", key]);
   const { stdout, stderr } = await runToEnd([...list, "--secret-file", key], { prefix });

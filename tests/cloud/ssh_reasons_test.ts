@@ -28,7 +28,7 @@ ioTest(
     await Deno.writeTextFile(`${folder}/changed`, `${address} ${type} ${changed}\n`);
     const profile = "case $SSH_CLIENT in *:*) exit;; esac; echo No lab today; exit 255";
     await second!.run("sh", "-c", `echo '${profile}' >~/.bashrc`);
-    const troubles: Readonly<Record<string, readonly [settings: string, said: string]>> = {
+    const failures: Readonly<Record<string, readonly [settings: string, said: string]>> = {
       loose: [
         `IdentityFile ${folder}/loose`,
         `ssh ignores a key that others can read: chmod 600 ${folder}/loose`,
@@ -68,7 +68,7 @@ ioTest(
     };
     // ssh would also try the key that is for all hosts.
     const usual = (await Deno.readTextFile(hosts.config)).replace(/^ *IdentityFile .*$/m, "");
-    const config = Object.entries({ host1: [""], host2: troubles.refuses!, ...troubles }).map((
+    const config = Object.entries({ host1: [""], host2: failures.refuses!, ...failures }).map((
       [name, [settings]],
     ) =>
       `Host ${name}
@@ -79,11 +79,11 @@ HostName ${address}
 `)
     );
     await Deno.writeTextFile(hosts.config, config.join("") + usual);
-    const lines = Object.keys(troubles).map((name, i) =>
+    const lines = Object.keys(failures).map((name, i) =>
       `${name} r${i} ${i === 0 ? "manager,compare,peer" : "peer"} address=10.0.0.${i + 1}\n`
     );
     await Deno.writeTextFile(`${folder}/hosts.txt`, lines.join(""));
-    const expected = Object.entries(troubles).map(([name, [, said]]) => `${name}: ${said}`);
+    const expected = Object.entries(failures).map(([name, [, said]]) => `${name}: ${said}`);
     const lab = await laptop.runToEnd(["--quiet"]);
     assert.deepEqual(
       lab.stderr.trimEnd().split("\n"),

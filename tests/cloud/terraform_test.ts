@@ -173,7 +173,7 @@ ioTest(
   },
 );
 
-/** What is said of wrong variables, each with one mistake. */
+/** The errors for invalid variables, one per case. */
 const COMPLAINTS = [
   /ssh_from is a list of IPv4 ranges/,
   /architecture is x86_64 or arm64/,
@@ -187,7 +187,7 @@ function unbroken(text: string): string {
   return text.replaceAll(/\s*\n[│\s]*/g, " ");
 }
 
-ioTest("a host gets its cloud-config packed, and is made anew with another", async () => {
+ioTest("a host gets its cloud-config compressed, and is replaced when that changes", async () => {
   const text = await Deno.readTextFile(join(FOLDER, "host/main.tf"));
   const data =
     /^ {2}user_data_base64 += var\.user_data == null \? null : base64gzip\(var\.user_data\)$/m;

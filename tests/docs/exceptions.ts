@@ -22,7 +22,7 @@ export const PAGES_NOT_RUN: Readonly<Record<string, string>> = {
 /** Command lines that can't be run as they stand. */
 export const NOT_RUN: readonly Exception[] = [
   {
-    start: "mpcomm chat --manager 127.0.0.1:5678 --name keeper --witness",
+    start: "mpcomm chat --manager 127.0.0.1:5678 --name witness --witness",
     reason: "its section begins without a manager: tests/chat/cli/chat_test.ts has a witness",
   },
   { start: "npx -y deno@2.9.6 task test", reason: "it runs this very test" },
@@ -50,8 +50,8 @@ export const ILLUSTRATIONS: readonly Exception[] = [
   { start: "hash = chain = SHA-256", reason: "docs/PROTOCOL.md: how a sealed connection begins" },
   { start: "asked = time.monotonic()", reason: "docs/judge.md: a client in Python" },
   { start: "# store 66d8c408", reason: "docs/persistent.md: what a log looks like" },
-  { start: "topology.txt:3: The link", reason: "docs/topologies.md: mistakes in several files" },
-  { start: "mpcomm lab: --inventory: ", reason: "docs/inventory.md: a mistake in a file" },
+  { start: "topology.txt:3: The link", reason: "docs/topologies.md: errors in several files" },
+  { start: "mpcomm lab: --inventory: ", reason: "docs/inventory.md: an error in a file" },
   { start: "ubuntu@203.0.113.10: ready", reason: "docs/inventory.md: what a check says of hosts" },
   {
     start: "a 127.0.0.1:7400",

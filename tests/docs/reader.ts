@@ -25,7 +25,7 @@ const ASKING = /^mpcomm (?:tokenring|gossip) (?!.*--name)/;
 const COMPLAINT = /^(?:mpcomm[\w ]*: (?!warning: )|sh: ).*/m;
 
 /** What goes on with all lines behind it. */
-const LASTING = /^(?:cd |export |\w+="[^"]*"$)/;
+const LONG_RUNNING = /^(?:cd |export |\w+="[^"]*"$)/;
 
 /** Addresses that are set aside for documentation (RFC 5737). */
 const DOCUMENTATION_ADDRESS = /\b(?:192\.0\.2|198\.51\.100|203\.0\.113)\.\d+\b/g;
@@ -47,13 +47,13 @@ export class Reader implements AsyncDisposable {
   /** What the last block of commands has printed, line by line, as far as they have ended. */
   #printed: { command: string; output: string }[] = [];
   /** What was said that lasts: folders and variables. */
-  #lasting: string;
+  #longRunning: string;
 
   /** Sits down somewhere, and leaves some commands out. */
   constructor(place: Place, notRun: readonly Exception[] = []) {
     this.#place = place;
     this.#notRun = notRun;
-    this.#lasting = place.before ?? "";
+    this.#longRunning = place.before ?? "";
   }
 
   /** Does what a section says, and stops what serves. */
@@ -86,8 +86,8 @@ export class Reader implements AsyncDisposable {
       await this.#answerTo(address);
     }
     const { command } = line;
-    if (LASTING.test(command)) {
-      this.#lasting += `${command} && `;
+    if (LONG_RUNNING.test(command)) {
+      this.#longRunning += `${command} && `;
       return;
     }
     const serves = SERVING.some((pattern) => pattern.test(command));
@@ -132,9 +132,9 @@ export class Reader implements AsyncDisposable {
   }
 
   #judge({ command, exitCode, line }: CommandLine, output: string, code: number, expected: number) {
-    const story = `line ${line}: ${command}\nprinted:\n${output}`;
-    assert.equal(code, expected, `exit code ${code}, ${story}`);
-    if (exitCode === 0) assert.doesNotMatch(output, COMPLAINT, story);
+    const transcript = `line ${line}: ${command}\nprinted:\n${output}`;
+    assert.equal(code, expected, `exit code ${code}, ${transcript}`);
+    if (exitCode === 0) assert.doesNotMatch(output, COMPLAINT, transcript);
   }
 
   #compare({ text, ofFirst, line }: Step & { type: "output" }): void {
@@ -146,8 +146,8 @@ export class Reader implements AsyncDisposable {
   /** Opens a terminal, if it takes a real one. */
   #open(command: string): Session {
     const isAsking = ASKING.test(command);
-    const session = isAsking || this.#lasting !== "" ? null : this.#place.open?.(command);
-    const place = { ...this.#place, before: this.#lasting };
+    const session = isAsking || this.#longRunning !== "" ? null : this.#place.open?.(command);
+    const place = { ...this.#place, before: this.#longRunning };
     return session ?? new ShellSession(command, place, isAsking);
   }
 

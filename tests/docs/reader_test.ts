@@ -95,8 +95,8 @@ Deno.test("of what was measured the numbers may differ, and what held by luck ma
   assert.throws(() => assertShape(page.replace("60", "59"), page, "", true));
 });
 
-/** What pages show, and mistakes in it that have to be noticed. */
-const MISTAKES: readonly (readonly [page: string, from: RegExp, to: string])[] = [
+/** Pages with errors that must be detected. */
+const ERRORS: readonly (readonly [page: string, from: RegExp, to: string])[] = [
   ["README.md", /Starting 6/, "Starting 5"],
   ["README.md", /(?<=^rounds +300 .*)300$/m, "299"],
   ["README.md", /(?<=^rounds out of order.* )0(?= +0$)/m, "300"],
@@ -124,8 +124,8 @@ const MISTAKES: readonly (readonly [page: string, from: RegExp, to: string])[] =
   ["docs/lesson/options.md", /2\tin time/, "9\tin time"],
 ];
 
-ioTest("a mistake in what a page shows is noticed", async () => {
-  for (const [path, from, to] of MISTAKES) {
+ioTest("an error in a page's output is detected", async () => {
+  for (const [path, from, to] of ERRORS) {
     const page = readPage(await Deno.readTextFile(new URL(`../../${path}`, import.meta.url)));
     let noticed = 0;
     for (const { steps } of page) {

@@ -55,7 +55,7 @@ declare const self: DedicatedWorkerGlobalScope;
 
 interface DedicatedWorkerGlobalScope {
   onmessage: ((event: MessageEvent<CampaignOptions>) => void) | null;
-  postMessage(news: WorkerNews): void;
+  postMessage(event: WorkerNews): void;
 }
 
 self.onmessage = async ({ data: options }) => {

@@ -31,7 +31,7 @@ function makeState(): ReplicaState {
   return log.state;
 }
 
-/** What a program asks for; mistakes are answered, and never thrown. */
+/** A program's requests. Invalid ones get an error reply, and never throw. */
 function channel(
   what: string,
   make: (requests: RequestHandler) => Channel,

@@ -217,7 +217,7 @@ const MEMBERS = [
 const SUCCESSOR: Successor = {
   ...{ members: MEMBERS, joiners: [1], left: [0], cut: [300, 70_000], time: 2 ** 40 },
 };
-const VIEW_NEWS: readonly ViewMessageBody[] = [
+const VIEW_MESSAGES: readonly ViewMessageBody[] = [
   { type: "alive" },
   { type: "missed", silent: [1], ended: [] },
   { type: "freeze", ballot: 4 },
@@ -365,7 +365,7 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   {
     what: "a message about a view",
-    samples: VIEW_NEWS.map((body) =>
+    samples: VIEW_MESSAGES.map((body) =>
       encodeViewMessage({ group: RUN, view: 3, from: MEMBERS[0]!, body })
     ),
     read: (input) => isViewDatagram(input) ? decodeViewMessage(input) : null,
@@ -398,8 +398,8 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   messages("a request to the group manager", decodeManagerRequest, manager.requests),
   messages("a group manager's reply", decodeManagerReply, manager.replies),
-  messages("a request for a sign of life", decodeWatch, [{ type: "watch", group: 7, id: 1 }]),
-  messages("a sign of life", decodeHere, [
+  messages("a request for a heartbeat", decodeWatch, [{ type: "watch", group: 7, id: 1 }]),
+  messages("a heartbeat", decodeHere, [
     { type: "here" },
     { type: "here", identity: { scope: "boot", pid: 7, startTicks: 9 } },
   ]),

@@ -5,7 +5,7 @@ import { ioTest } from "../permissions.ts";
 
 ioTest("the page that is committed is what its source makes", async () => {
   const isUpToDate = await Deno.readTextFile(GENERATED) === await pageModule();
-  assert.ok(isUpToDate, "`deno task page` makes src/report/page.generated.ts anew");
+  assert.ok(isUpToDate, "`deno task page` regenerates src/report/page.generated.ts");
 });
 
 Deno.test("the licenses of the packages in the page go with it", () => {

@@ -192,7 +192,7 @@ ioTest("a damaged file says so in one line and leaves no part that isn't whole",
   assert.equal((await archive.run(["whole"])).stdout, "[whole]\n");
 });
 
-ioTest("a disk without room is named in one line, and the next start begins anew", async () => {
+ioTest("a full disk is reported in one line, and the next start unpacks again", async () => {
   await using archive = await Archive.make(ECHO);
   // Writing beyond the limit fails as it does on a full disk, and any user can set it.
   const args = ["-c", `ulimit -f 100 && exec "$0"`, archive.path];

@@ -23,7 +23,7 @@ fi
 bench=$1 nodes=$2 mtu=$3 priority=$4
 shift 4
 
-# The first process of the namespaces: with it all others end. The standard input ends with whoever
+# The first process of the namespaces: with it all others end. The standard input ends with the process that
 # started this.
 trap 'exit 1' HUP INT TERM
 exec 3<&0

@@ -93,7 +93,7 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group, uint32
   if (length != bytes) fail("a message of a wrong size", length);
   memcpy(&head, message, sizeof head);
   if (head.sender != node || node > senders) fail("a message of a wrong sender", head.sender);
-  /* Whoever was thought dead and comes back has gone on in the meantime. */
+  /* A member that was presumed dead and returns has moved on in the meantime. */
   if (head.seq != next_seq[node] + 1 && !was_left[node]) {
     if (run_seconds == 0) fail("a message out of its sender's order", head.seq);
     misplaced++;
@@ -186,7 +186,7 @@ static int multicast_due(cpg_handle_t handle, char *message, uint64_t start) {
   return 0;
 }
 
-/* Multicasts for some time, whoever leaves. */
+/* Multicasts for some time, even if members leave. */
 static void outlive(cpg_handle_t handle, int fd) {
   char *message = calloc(1, bytes);
   struct pollfd readable = {fd, POLLIN, 0};

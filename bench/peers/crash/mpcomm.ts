@@ -50,7 +50,7 @@ async function start(
       const nodes = peers.map((_, i) => i + 1).filter((node) => node !== victim);
       await pause(endsAt - Date.now());
       await end(comparison.process);
-      // Whoever ends writes the rest of its log before.
+      // A process flushes its log before it exits.
       await Promise.all(nodes.map((node) => peers[node - 1]!.stop()));
       const paths = nodes.map((node) => `${folder}/${node}.jsonl`);
       const logs = await Promise.all(paths.map((path) => Log.read(path, endsAt)));

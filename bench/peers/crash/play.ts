@@ -21,7 +21,8 @@ export async function play(
   folder: string,
 ): Promise<Outcome> {
   const { members, fault, victim, delayMs, seconds } = course;
-  // One more than members, for whoever needs it to begin and to watch.
+  // One more than the number of members, for systems that need a process to start and observe the
+  // run.
   await using machines = await Machines.start(folder, members + 1, () => ({ delayMs }));
   const group = await within(FAILURE_TIMEOUT_MS, contender.start(machines, folder, course));
   await using _load = fault === "busy" ? new Load() : undefined;

@@ -29,7 +29,7 @@ const FAILURE_TIMEOUT_MS = 120_000;
 /** The rate of a group on machines as far apart as the first regions of `aws-2020`. */
 export async function rateOf({ rate }: Contender, payloadBytes: number): Promise<number> {
   const folder = await Deno.makeTempDir({ dir: FOLDER });
-  // One more than members, for whoever needs it to begin.
+  // One more than the number of members, for systems that need a process to start the run.
   await using machines = await Machines.start(folder, MEMBERS + 1, (from, to) => {
     if (Math.max(from, to) > MEMBERS) return {};
     return AWS_2020.link(regionOf(AWS_2020, from - 1), regionOf(AWS_2020, to - 1));

@@ -14,7 +14,7 @@ import {
 } from "./measurement.ts";
 import { Observer } from "./observer.ts";
 
-/** So long a network is left alone before anything is measured: code is compiled, news die down. */
+/** The warm-up before measuring, during which code is compiled and membership updates die down. */
 const SETTLE_MS: Millis = 3000;
 
 /** Between two words, and between two kills, at most; it is drawn, so that no rhythm counts. */

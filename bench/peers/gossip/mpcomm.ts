@@ -86,7 +86,7 @@ class Gossip implements Network {
 /** An event that a node has printed. */
 type Printed = Readonly<Record<string, unknown>>;
 
-/** A node, and whoever sits before it. */
+/** A node, and the driver of its prompt. */
 class Node {
   readonly #number: number;
   readonly #child: Deno.ChildProcess;

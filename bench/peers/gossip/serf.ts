@@ -1,8 +1,8 @@
 /**
- * serf: an agent a node, told what to do by its RPC on a kept connection.
+ * serf: one agent per node, controlled over a persistent RPC connection.
  *
- * An agent holds news of members back for a second or more, to tell several at a time; this is part of
- * what its users see. What it sends is counted by itself, and sent to a port of ours.
+ * An agent coalesces member events for a second or more, which is part of the latency that its
+ * users see. It counts its own traffic, and reports it to a port of the benchmark.
  */
 
 import { freePorts } from "../../../tests/free_ports.ts";

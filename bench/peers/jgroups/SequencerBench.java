@@ -108,7 +108,7 @@ public final class SequencerBench extends ReceiverAdapter {
     parent.join();
   }
 
-  /** Ends this member with whoever started it. Leaving in good order takes seconds. */
+  /** Exits together with the parent process. Leaving in good order takes seconds. */
   private static void endWithInput() {
     try {
       while (System.in.read() != -1) {
@@ -142,7 +142,7 @@ public final class SequencerBench extends ReceiverAdapter {
     }
   }
 
-  /** Whoever leaves. The last message has one byte more. */
+  /** Continues even if members leave. The last message has one byte more. */
   private void multicastForSomeTime(JChannel channel) throws Exception {
     long startNs = System.nanoTime();
     for (int seq = 1;; seq++) {
@@ -157,7 +157,7 @@ public final class SequencerBench extends ReceiverAdapter {
     }
   }
 
-  /** Number 0 in place of a sequence number: this member has the whole view. Whoever has it later drops
+  /** Number 0 in place of a sequence number: this member has the whole view. A member that gets it later drops
    * what comes before, so it is said again until everybody has said it. */
   private void announce(JChannel channel) throws Exception {
     for (int waitedMs = 0; waitedMs < IDLE_SECONDS * 1000; waitedMs += ANNOUNCE_MS) {
@@ -220,7 +220,7 @@ public final class SequencerBench extends ReceiverAdapter {
       numbers.put(message.getSrc(), sender);
       return;
     }
-    // Whoever was thought dead and comes back has gone on in the meantime.
+    // A member that was presumed dead and returns has moved on in the meantime.
     if (seq != nextSeq[sender] + 1 && !wasLeft[sender]) {
       if (runSeconds == 0) fail("message " + sender + ":" + seq + " out of order");
       misplaced++;

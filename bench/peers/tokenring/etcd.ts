@@ -63,7 +63,7 @@ async function killHolders(
       await using holder = await Holder.start(cluster, name, ttlSeconds);
       using lease = await Lease.grant(cluster.url(i), ttlSeconds);
       const next = new HttpClient(lease, name).lock();
-      // Signs of life go out at a rhythm: it is killed at any moment of it.
+      // Heartbeats are periodic, so the process is killed at a random point of the period.
       await pause(300 + Math.random() * 1000 * ttlSeconds / 3);
       holder.kill();
       const since = performance.now();

@@ -137,7 +137,7 @@ function isWholeRing(line: string): boolean {
   return isView || line === `In the ring: ${NAMES.slice(0, -1).join(", ")} and ${NAMES.at(-1)}`;
 }
 
-/** A node, and whoever sits before it. */
+/** A node, and the driver of its prompt. */
 class Node implements Client {
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;

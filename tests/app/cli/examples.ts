@@ -20,7 +20,7 @@ const LAB_HERE = fileURLToPath(new URL("lab_here.ts", import.meta.url));
 /** The examples of each test file, so that the files run in parallel. */
 export const SHARES = {
   multicast: ["01_see_disorder", "02_total_order", "03_five_orders", "04_chat", "09_answer_first"],
-  simulator: ["08_find_a_mistake", "12_epidemics", "13_pictures"],
+  simulator: ["08_find_a_bug", "12_epidemics", "13_pictures"],
   members: ["05_persistent", "07_gossip"],
   cron: ["06_cron_lock"],
   ring: ["10_tokenring", "11_fenced_resource"],
@@ -41,7 +41,7 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The scripts' exit codes, where they aren't 0. */
-const EXIT_CODES: Readonly<Record<string, number>> = { "08_find_a_mistake": 3, "16_test": 3 };
+const EXIT_CODES: Readonly<Record<string, number>> = { "08_find_a_bug": 3, "16_test": 3 };
 
 /** What differs from run to run in the examples. */
 export const VARIES: Varying = [

@@ -50,7 +50,7 @@ ioTest("npm is asked once, and then the cache", async () => {
   assert.match(npm.calls()[0]!, /^pack .* @deno\/a-machine@1\.2\.3$/);
 });
 
-ioTest("a cache that was damaged is not trusted, and is made anew", async () => {
+ioTest("a damaged cache is not trusted, and is rebuilt", async () => {
   await using npm = new FakeNpm(giving(CONTENT));
   await npm.fetch(CONTENT);
   for (const damaged of ["", CONTENT.slice(1), `${CONTENT}\n`]) {

@@ -125,7 +125,7 @@ pythonTest("a multicast's report has the deliveries, too", async () => {
 pythonTest(
   "a failing run is shrunk, and the printed command repeats it",
   async () => {
-    const command = [...PYTHON, `${PROGRAMS}/mistakes.py`, "CountsAlone"];
+    const command = [...PYTHON, `${PROGRAMS}/bugs.py`, "CountsAlone"];
     const options =
       `unique-ids --nodes 3 --time 1s --faults cut --link loss=1% --runs 5 ${LONG_TIMEOUT}`;
     const { verdict: { smallest } } = await test(`${options} --seed 1`, ...command);

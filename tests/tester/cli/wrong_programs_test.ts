@@ -4,11 +4,11 @@
  */
 
 import assert from "node:assert/strict";
-import source from "../../../examples/16_test/mistakes.py" with { type: "text" };
+import source from "../../../examples/16_test/bugs.py" with { type: "text" };
 import { WORKLOADS } from "../../../src/tester/protocol/messages.ts";
 import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
-const FILE = `${PROGRAMS}/mistakes.py`;
+const FILE = `${PROGRAMS}/bugs.py`;
 
 /** The options of each class. */
 const BUGGY_PROGRAMS = new Map(

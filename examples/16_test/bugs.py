@@ -1,4 +1,4 @@
-"""The programs beside this one, each with a mistake that people make. The argument names the class;
+"""The programs beside this one, each with a common bug. The argument names the class;
 its first line says which test catches it."""
 
 import sys
