@@ -92,7 +92,7 @@ export function sceneOf(run: Run): Scene {
     event: { order: "lamport", latencyOf: "last-delivery", messages: 4 },
     processes: Array.from({ length: run.processes }, (_, process) => ({
       name: `p${process}`,
-      ...(run.returns?.has(process) ? { formerly: run.returns.get(process)! } : {}),
+      ...(run.returns?.has(process) ? { previousIncarnation: run.returns.get(process)! } : {}),
     })),
     verdicts: [],
     log: { total: order.length, first: 0, count: order.length, startAt: order.startAt },

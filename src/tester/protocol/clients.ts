@@ -147,23 +147,23 @@ export class Clients {
    * @returns The request if this is its first answer, a diagnostic if the answer is malformed, or
    * null if the message answers nothing.
    */
-  handleAnswer(name: string, handleAnswer: Body, now: Millis): Request | Diagnostic | null {
+  handleAnswer(name: string, answer: Body, now: Millis): Request | Diagnostic | null {
     const client = this.#byName.get(name);
     if (client === undefined) return null;
-    const id = handleAnswer.in_reply_to as number;
+    const id = answer.in_reply_to as number;
     const pending = client.pending.get(id);
-    if (pending === undefined) return checkUnmatchedAnswer(client, handleAnswer);
+    if (pending === undefined) return checkUnmatchedAnswer(client, answer);
     const { request, purpose } = pending;
     const { workload } = this.#context;
-    const diagnostic = validateAnswer(request.body, handleAnswer, workload, purpose !== "set-up");
+    const diagnostic = validateAnswer(request.body, answer, workload, purpose !== "set-up");
     if (diagnostic !== null) return diagnostic;
     client.pending.delete(id);
     this.#answeredTypes.add(request.body.type);
-    request.outcome = classifyAnswer(request.body, handleAnswer, workload);
-    request.answer = handleAnswer;
+    request.outcome = classifyAnswer(request.body, answer, workload);
+    request.answer = answer;
     request.answeredAt = now;
     if (client.lastId === id) {
-      this.#advance(client, handleAnswer.type === "error" ? null : handleAnswer, now);
+      this.#advance(client, answer.type === "error" ? null : answer, now);
     }
     return request;
   }
@@ -194,10 +194,10 @@ export class Clients {
     this.#advance(client, null, now);
   }
 
-  #advance(client: Client, handleAnswer: Body | null, now: Millis): void {
+  #advance(client: Client, answer: Body | null, now: Millis): void {
     const { task } = client;
     if (task === null) return;
-    const step = task.steps.next(handleAnswer);
+    const step = task.steps.next(answer);
     if (!step.done) {
       this.requests.push(this.#sendRequest(client, step.value, task.purpose, now));
       this.#timeouts.push(now + task.timeoutMs, [client, client.lastId]);

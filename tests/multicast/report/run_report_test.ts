@@ -104,7 +104,7 @@ Deno.test("a run with a measured rate has a table of paths, bottlenecks first", 
     "0 → 1  path        2.0 MB/s     73.5 ms   1 %   1,400 B",
     "0 → 2  path        2.0 MB/s     73.5 ms   1 %   1,400 B",
     "",
-    "fifo: the network couldn't take more on all paths.",
+    "fifo: the network was saturated on all paths.",
   ]);
   const many = { ...measured, paths: Array(20).fill(path) };
   assert.match(formatRuns([many], PLAIN), /\n8 more with --json and --report\n/);
@@ -347,12 +347,12 @@ Deno.test("pending deliveries raise no alarm", () => {
 
 Deno.test("if the membership changed, the longest stall is shown", () => {
   const views = { count: 2, departures: [], longestStandstillMs: 80, longestWaitMs: 1300 };
-  assert.match(formatRuns([run("lamport", { views })], PLAIN), /^longest standstill +80\.0 ms$/m);
+  assert.match(formatRuns([run("lamport", { views })], PLAIN), /^longest stall +80\.0 ms$/m);
   assert.match(
     formatRuns([run("lamport", { views })], PLAIN),
-    /^longest wait for it +1300\.0 ms$/m,
+    /^longest wait for a view +1300\.0 ms$/m,
   );
-  assert.doesNotMatch(formatRuns([run("lamport")], PLAIN), /standstill|views/);
+  assert.doesNotMatch(formatRuns([run("lamport")], PLAIN), /stall|views/);
   const properties = { ...run("lamport").properties, views: "holds" as const };
   const table = formatRuns([run("lamport", { views, properties })], PLAIN);
   assert.match(table, /^views +\* holds$/m, "and they are promised");

@@ -13,7 +13,7 @@ Deno.test("a restarted process is named after its first incarnation, and follows
   const again = (...names: string[]) => [
     ...names.map((name) => ({ name })),
     { name: "p3", previousIncarnation: 1 },
-    { name: "p4", formerly: 3 },
+    { name: "p4", previousIncarnation: 3 },
   ];
   assert.deepEqual(processLabels(again("p0", "p1", "p2")).slice(2), [
     "p2",

@@ -24,7 +24,7 @@ function asked(steps) {
  */
 function history(data: string, transactions: readonly string[]): Script {
   const script = new Script();
-  let askedAt = 0;
+  let requestedAt = 0;
   for (const text of transactions) {
     const steps = [...text.matchAll(/([rwa])(\d)=([\d,]*)/g)].map(([, kind, key, value]) => [
       kind === "a" ? "append" : kind,
@@ -35,9 +35,9 @@ function history(data: string, transactions: readonly string[]): Script {
         ? value!.split(",").map(Number)
         : +value!,
     ]);
-    if (text.startsWith("then")) askedAt += 100;
+    if (text.startsWith("then")) requestedAt += 100;
     const answer = text.startsWith("failed") ? 30 : { txn: steps };
-    script.ask(0, asked(steps), answer, { askedAt, answeredAt: askedAt + 50 });
+    script.ask(0, asked(steps), answer, { requestedAt, answeredAt: requestedAt + 50 });
   }
   return script;
 }
@@ -143,11 +143,11 @@ function simulate(level: string, data: string, count: number, random: Random): S
       states.push(new Map(latest));
       perform(writes, states.at(-1)!);
     }
-    const times = { askedAt: 10 * i - random.below(25), answeredAt: 10 * i + random.below(25) };
+    const times = { requestedAt: 10 * i - random.below(25), answeredAt: 10 * i + random.below(25) };
     const answer = isLost ? null : isConflict ? 30 : { txn: done };
     script.ask(0, asked(steps), answer, { ...times, ...isLost && { answeredAt: Infinity } });
   }
-  script.requests.sort((a, b) => a.askedAt - b.askedAt);
+  script.requests.sort((a, b) => a.requestedAt - b.requestedAt);
   return script;
 }
 
@@ -171,7 +171,9 @@ function hasOrder(requests, isStrict: boolean, data = new Map()): boolean {
   if (requests.every(({ outcome }) => outcome !== "ok")) return true;
   return requests.some((next) => {
     const rest = requests.filter((other) => other !== next);
-    const isEarly = rest.some((other) => other.outcome === "ok" && other.answeredAt < next.askedAt);
+    const isEarly = rest.some((other) =>
+      other.outcome === "ok" && other.answeredAt < next.requestedAt
+    );
     if (next.outcome === "failed" || isStrict && isEarly) return false;
     const after = new Map(data);
     const done = JSON.stringify(perform(next.body.txn, after));

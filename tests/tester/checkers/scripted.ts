@@ -27,7 +27,7 @@ export class Script {
       node,
       id: this.requests.length,
       body,
-      askedAt: this.#now += 10,
+      requestedAt: this.#now += 10,
       isFinal: this.#isFinal,
       deliveriesBefore: this.deliveries.length,
       outcome: answer === null || answer === 13 ? "unknown" : isCode ? "failed" : "ok",
@@ -66,7 +66,7 @@ export class Script {
       plan: { ...NO_PLAN, crashes },
       healedAt: this.#now,
       endedAt: this.#now + 10,
-      trouble: null,
+      nodeError: null,
     };
   }
 

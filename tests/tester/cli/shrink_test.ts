@@ -18,14 +18,14 @@ function testOf(options: string, seed = 1) {
 }
 
 /** Shrinks a test whose runs fail as `violated` decides: it returns the property, if any. */
-async function shrunk(options: string, violated: (test) => string | false, mayMend = false) {
+async function shrunk(options: string, violated: (test) => string | false, mayResolve = false) {
   const run = (test) => {
     checkTest(test);
     const property = violated(test);
     const reason = property &&
-      { property, mayMend, witness: { nodes: [], at: testSize(test).timeMs } };
+      { property, mayResolve, witness: { nodes: [], at: testSize(test).timeMs } };
     const verdict = reason ? "wrong" : "right";
-    return { test, verdict, reason, record: { trouble: null } } as unknown as CheckedRun;
+    return { test, verdict, reason, record: { nodeError: null } } as unknown as CheckedRun;
   };
   const result = await shrink(run(testOf(options)), {
     run: (test) => Promise.resolve(run(test)),
@@ -91,7 +91,7 @@ Deno.test("a seed's faults can be written as options, include each kind, and lea
 
 Deno.test("a crash ends with its own restart, in whatever order the options come", () => {
   const test = testOf("g-set --crash 2@1s --crash 2@5s --restart 2@6s --restart 2@2s");
-  const record = { plan: test, requests: [], endedAt: 7000, trouble: null };
+  const record = { plan: test, requests: [], endedAt: 7000, nodeError: null };
   const faults = injectedFaults(record as unknown as RunRecord);
   assert.deepEqual(faults.map(({ at, end }) => [at, end]), [[1000, 2000], [5000, 6000]]);
   const smaller = smallerTests(test, { nodes: [], at: 7000 });

@@ -21,7 +21,7 @@ const SENT_AGAIN = /is a message retransmitted until it is acknowledged/;
 const EXPECTED: Readonly<Record<string, readonly [property: string, expected: RegExp]>> = {
   EchoesTheFirst: ["echo", /asked to echo "Please echo 1", and answered "Please echo 0"/],
   EchoesTheBody: ["echo", /and answered \{"type":"echo"/],
-  CountsAlone: ["uniqueness", /is a node's name part of its ids/],
+  CountsAlone: ["uniqueness", /is the node's name part of its ids/],
   CountsAgainAfterARestart: ["uniqueness", /gave it out again.*was killed, and restarted/],
   TakesTheTime: ["uniqueness", /^(n\d) gave out the id .* and \1 gave it out again/],
   SendsOnce: ["validity", /is missing it.*The network dropped \d+ messages/],

@@ -77,13 +77,13 @@ Deno.test("a seed decides all requests and the fate of each message", () => {
 });
 
 Deno.test("links lose and duplicate messages until the requests end, and delay them throughout", () => {
-  const { flights, record, beganAt, verdict } = virtualRun(gossip, {
+  const { flights, record, loadStartedAt, verdict } = virtualRun(gossip, {
     workload: "broadcast",
     link: BAD_LINK,
   });
   const { during, after } = Object.groupBy(
     between(flights),
-    ({ sentAt }) => sentAt - beganAt <= 1000 ? "during" : "after",
+    ({ sentAt }) => sentAt - loadStartedAt <= 1000 ? "during" : "after",
   );
   const { lost, duplicated, messages } = record.traffic;
   assert.equal(during!.filter(({ fate }) => fate === "lost").length, lost);
@@ -100,10 +100,10 @@ Deno.test("links lose and duplicate messages until the requests end, and delay t
 Deno.test("a cut drops exactly the messages that are sent across it or in flight", () => {
   const cuts = [{ parts: [[0], [1]], fromMs: 300, untilMs: 600 }];
   const options = { workload: "broadcast", link: { delayMs: 50 }, plan: { cuts } };
-  const { flights, beganAt } = virtualRun(gossip, options);
+  const { flights, loadStartedAt } = virtualRun(gossip, options);
   for (const { from, to, sentAt, fate } of between(flights)) {
     const isAcross = from !== "n2" && to !== "n2";
-    const isThen = sentAt - beganAt > 250 && sentAt - beganAt < 600;
+    const isThen = sentAt - loadStartedAt > 250 && sentAt - loadStartedAt < 600;
     assert.equal(fate === "cut", isAcross && isThen);
   }
 });
@@ -130,14 +130,16 @@ Deno.test("nodes are paused, killed and restarted as planned, and dead nodes rec
     crashes: [{ process: 1, atMs: 500 }],
     restarts: [{ process: 1, atMs: 700 }],
   };
-  const { controls, flights, beganAt } = virtualRun(gossip, { workload: "broadcast", plan });
+  const { controls, flights, loadStartedAt } = virtualRun(gossip, { workload: "broadcast", plan });
   assert.deepEqual(controls.slice(3), [
     [100, "stop", 0],
     [400, "continue", 0],
     [500, "kill", 1],
     [700, "start", 1],
   ]);
-  const since = flights.filter(({ to, endedAt }) => to === "n1" && endedAt - beganAt > 500.01);
+  const since = flights.filter(({ to, endedAt }) =>
+    to === "n1" && endedAt - loadStartedAt > 500.01
+  );
   const back = since.findIndex(({ fate }) => fate !== "unheard");
   assert.ok(back > 0);
   assert.deepEqual(since.slice(back, back + 2).map(({ body }) => body.type), ["init", "topology"]);
@@ -261,9 +263,9 @@ Deno.test("requests that a crash has hit don't count against availability", () =
 
 Deno.test("a restarted node receives its neighbours only after it has answered init", () => {
   const plan = { crashes: [{ process: 1, atMs: 500 }], restarts: [{ process: 1, atMs: 700 }] };
-  const { flights, beganAt } = virtualRun(gossip, { workload: "broadcast", plan });
+  const { flights, loadStartedAt } = virtualRun(gossip, { workload: "broadcast", plan });
   const types = flights.filter(({ from, to, endedAt }) =>
-    (from === "n1" || to === "n1") && endedAt - beganAt >= 700
+    (from === "n1" || to === "n1") && endedAt - loadStartedAt >= 700
   ).map(({ body }) => body.type);
   assert.deepEqual(types.slice(0, 4), ["init", "init_ok", "topology", "topology_ok"]);
 });
@@ -279,13 +281,13 @@ Deno.test("a request lost in a crash isn't expected of the restarted node", () =
 
 Deno.test("a cut that is shorter than a message's delay still drops it", () => {
   const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: 500, untilMs: 510 }] };
-  const { flights, beganAt } = virtualRun(gossip, {
+  const { flights, loadStartedAt } = virtualRun(gossip, {
     workload: "broadcast",
     link: { delayMs: 300 },
     plan,
   });
   const across = between(flights).filter(({ from, to, sentAt }) =>
-    (from === "n0" || to === "n0") && sentAt - beganAt > 200 && sentAt - beganAt < 510
+    (from === "n0" || to === "n0") && sentAt - loadStartedAt > 200 && sentAt - loadStartedAt < 510
   );
   assert.ok(across.length > 10 && across.every(({ fate }) => fate === "cut"));
 });
@@ -374,13 +376,16 @@ Deno.test("a program may refuse to poll a log that no client has sent to", () =>
 });
 
 Deno.test("nothing is checked while the last messages are in flight", () => {
-  const { flights, record, beganAt } = virtualRun(gossip, {
+  const { flights, record, loadStartedAt } = virtualRun(gossip, {
     workload: "broadcast",
     link: { delayMs: 300 },
   });
   const { requestedAt } = record.requests.find(({ isFinal }) => isFinal)!;
-  const earlier = between(flights).filter(({ sentAt }) => sentAt - beganAt < requestedAt - 0.01);
+  const earlier = between(flights).filter(({ sentAt }) =>
+    sentAt - loadStartedAt < requestedAt - 0.01
+  );
   assert.ok(
-    requestedAt < 1310 && earlier.every(({ endedAt }) => endedAt - beganAt < requestedAt + 0.01),
+    requestedAt < 1310 &&
+      earlier.every(({ endedAt }) => endedAt - loadStartedAt < requestedAt + 0.01),
   );
 });

@@ -99,7 +99,7 @@ export function virtualRun(program: VirtualProgram, options: Any = {}) {
   const { record } = testRun;
   return {
     record,
-    beganAt: testRun.loadStartedAt!,
+    loadStartedAt: testRun.loadStartedAt!,
     flights,
     controls,
     lines,

@@ -27,9 +27,9 @@ export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {})
   const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: cutAt, untilMs: cutAt + 200 }] };
   const options = { workload: "broadcast", link: { delayMs: 5 }, settleMs: 200 };
   const run = virtualRun(forgetful(timeMs), { ...options, plan, rate, timeMs });
-  const { record, beganAt } = run;
+  const { record, loadStartedAt } = run;
   const flights = run.flights.map((flight) => (
-    { ...flight, sentAt: flight.sentAt - beganAt, endedAt: flight.endedAt - beganAt }
+    { ...flight, sentAt: flight.sentAt - loadStartedAt, endedAt: flight.endedAt - loadStartedAt }
   ));
   const stderrLines = [{ node: 1, at: run.reason!.witness!.at, text: STDERR_LINE }];
   const summary = summarize(record);

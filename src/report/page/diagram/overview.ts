@@ -52,7 +52,7 @@ export class Overview {
     const width = Math.max(1, this.element.clientWidth);
     const context = context2d(this.#canvas, width, HEIGHT_PX);
     if (context === null) return;
-    const x = (setWindow: number) => this.#pixel(setWindow, width);
+    const x = (position: number) => this.#pixel(position, width);
     paintFaultBands(context, frame, x, width);
     paintDensity(context, frame, x, width);
     context.fillStyle = frame.palette.bad;
@@ -63,7 +63,7 @@ export class Overview {
   }
 
   /** Moves the thumb to show a window. */
-  setWindow(window: Viewport): void {
+  position(window: Viewport): void {
     this.#window = window;
     const { start, end } = this.#whole;
     const left = (window.start - start) / (end - start) * 100;
@@ -73,8 +73,8 @@ export class Overview {
     this.#thumb.setAttribute("aria-valuenow", String(Math.round(left + width / 2)));
   }
 
-  #pixel(setWindow: number, width: number): number {
-    return (setWindow - this.#whole.start) / (this.#whole.end - this.#whole.start) * width;
+  #pixel(position: number, width: number): number {
+    return (position - this.#whole.start) / (this.#whole.end - this.#whole.start) * width;
   }
 
   #grab(event: PointerEvent): void {
@@ -86,14 +86,14 @@ export class Overview {
       this.#whole.start + (clientX - box.left) / box.width * (this.#whole.end - this.#whole.start);
     const at = event.clientX - box.left;
     const [left, right] = [this.#window.start, this.#window.end]
-      .map((setWindow) => this.#pixel(setWindow, box.width)) as [number, number];
+      .map((position) => this.#pixel(position, box.width)) as [number, number];
     const isInside = at >= left - EDGE_PX && at <= right + EDGE_PX;
     const grip = gripAt(at, left, right);
-    const setWindow = positionAt(event.clientX);
-    const from = isInside ? this.#window : this.#centred(setWindow);
+    const position = positionAt(event.clientX);
+    const from = isInside ? this.#window : this.#centred(position);
     if (!isInside) this.#onMove(from);
     const move = (moved: PointerEvent) => {
-      const offset = positionAt(moved.clientX) - setWindow;
+      const offset = positionAt(moved.clientX) - position;
       const start = grip === "end" ? from.start : from.start + offset;
       const end = grip === "start" ? from.end : from.end + offset;
       if (start < end) this.#onMove({ start, end });
@@ -105,9 +105,9 @@ export class Overview {
     this.element.addEventListener("pointercancel", release, { once: true });
   }
 
-  #centred(setWindow: number): Viewport {
+  #centred(position: number): Viewport {
     const half = (this.#window.end - this.#window.start) / 2;
-    return { start: setWindow - half, end: setWindow + half };
+    return { start: position - half, end: position + half };
   }
 
   #press(event: KeyboardEvent): void {

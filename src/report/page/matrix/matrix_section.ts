@@ -102,10 +102,8 @@ class MatrixSection {
   /** Shows both runs. */
   #show(): void {
     const { orders } = this.#context;
-    const [main, compareSelect] = this.#pair;
-    const numbers = compareSelect === null || compareSelect === main
-      ? [main]
-      : [main, compareSelect];
+    const [main, other] = this.#pair;
+    const numbers = other === null || other === main ? [main] : [main, other];
     const isAvailable = (number: number) => hasMatrix(orders[number]!);
     this.#panels = numbers.filter(isAvailable).map((number) => this.#createPanel(number));
     const missing = numbers.filter((number) => !isAvailable(number));

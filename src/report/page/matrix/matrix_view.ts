@@ -81,9 +81,9 @@ export class MatrixView {
 
   /** Zooms relative to the width that fits, keeping the middle fixed. */
   zoomTo(zoom: number): void {
-    const { dimensions: { scrollLeft: onScroll, width, gutter }, columnWidth } = this.geometry;
+    const { dimensions: { scrollLeft, width, gutter }, columnWidth } = this.geometry;
     const half = (width - gutter) / 2;
-    const middle = (onScroll + half) / columnWidth;
+    const middle = (scrollLeft + half) / columnWidth;
     this.#zoom = zoom;
     const { columnWidth: after, fullWidth } = this.geometry;
     this.#track.style.width = `${fullWidth}px`;

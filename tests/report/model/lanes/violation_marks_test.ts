@@ -20,19 +20,19 @@ function shown(place: ViolationLocation | null, isPromised = true) {
 
 /** Returns the violation's message and where it is marked. */
 function placesOf(place: ViolationLocation) {
-  return shown(place).map(({ message, at, points }) => ({ message, at, places: points }));
+  return shown(place).map(({ message, at, points }) => ({ message, at, points: points }));
 }
 
 Deno.test("a violation is located at the message's arrival, or else where it was sent", () => {
   const at = null;
   assert.deepEqual(placesOf({ message: "b", processes: [1], at }), [
-    { message: 1, at: 29, places: [[1, 29]] },
+    { message: 1, at: 29, points: [[1, 29]] },
   ]);
   assert.deepEqual(placesOf({ message: "a", processes: [1, 2], at }), [
-    { message: 0, at: 10, places: [[1, 10], [2, 10]] },
+    { message: 0, at: 10, points: [[1, 10], [2, 10]] },
   ]);
   assert.deepEqual(placesOf({ message: "a", processes: [], at }), [
-    { message: 0, at: 10, places: [] },
+    { message: 0, at: 10, points: [] },
   ]);
 });
 
@@ -42,10 +42,10 @@ Deno.test("an explicit time is used, even without a message", () => {
   assert.deepEqual(placesOf({ message: "b", processes: [1], at }), [{
     message: 1,
     at,
-    places: points,
+    points: points,
   }]);
   assert.deepEqual(placesOf({ message: null, processes: [1], at }), [
-    { message: null, at, places: points },
+    { message: null, at, points: points },
   ]);
 });
 
