@@ -19,18 +19,21 @@ import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts"
 /** Takes O(D) time for D deliveries. */
 export function checkAgreement(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("agreement", "there is no log");
-  const complete = index.logs.filter((log) => log.complete);
-  const partial = findPartialDelivery(index, complete);
-  if (partial !== null) {
-    const lacking = complete.find((log) => !log.firsts.includes(partial.m))!;
+  const completeLogs = index.logs.filter((log) => log.complete);
+  const partialDelivery = findPartialDelivery(index, completeLogs);
+  if (partialDelivery !== null) {
+    const logWithoutMessage = completeLogs.find((log) => !log.firsts.includes(partialDelivery.m))!;
     return violated(
       "agreement",
-      `process ${partial.log.process} delivered ${index.nameOf(partial.m)}, ` +
-        `but process ${lacking.process} never did`,
-      [index.sight(partial.log, partial.m), index.sight(lacking, partial.m)],
+      `process ${partialDelivery.log.process} delivered ${index.nameOf(partialDelivery.m)}, ` +
+        `but process ${logWithoutMessage.process} never did`,
+      [
+        index.sight(partialDelivery.log, partialDelivery.m),
+        index.sight(logWithoutMessage, partialDelivery.m),
+      ],
     );
   }
-  return holdsUnless("agreement", findDoubt(index));
+  return holdsUnless("agreement", findInconclusiveReason(index));
 }
 
 interface Delivery {
@@ -38,28 +41,30 @@ interface Delivery {
   m: number;
 }
 
-/** Finds a delivery of a message that not all of `expected` delivered. */
+/** Finds a delivery of a message that is missing from one of `expectedLogs`. */
 function findPartialDelivery(
   index: MessageIndex,
-  expected: readonly DeliveryLog[],
+  expectedLogs: readonly DeliveryLog[],
 ): Delivery | null {
-  const deliveredBy = index.countDeliveries(expected);
+  const deliveredBy = index.countDeliveries(expectedLogs);
   for (const log of index.logs) {
     for (const m of log.firsts) {
-      if (deliveredBy[m]! < expected.length && !index.isStray(m)) return { log, m };
+      if (deliveredBy[m]! < expectedLogs.length && !index.isStray(m)) return { log, m };
     }
   }
   return null;
 }
 
-function findDoubt(index: MessageIndex): string | null {
-  const delivered = index.logs.some(({ firsts }) => firsts.length > 0);
-  const missing = index.withoutJournal();
-  if (delivered && missing !== undefined) return `there are no events of process ${missing}`;
-  const expected = index.logs.filter((log) => !log.gone);
-  const partial = findPartialDelivery(index, expected);
-  if (partial === null) return null;
-  const lacking = expected.find((log) => !log.firsts.includes(partial.m))!;
-  return `process ${lacking.process} didn't finish, and hasn't delivered ` +
-    index.nameOf(partial.m);
+function findInconclusiveReason(index: MessageIndex): string | null {
+  const hasDeliveries = index.logs.some(({ firsts }) => firsts.length > 0);
+  const processWithoutLog = index.withoutJournal();
+  if (hasDeliveries && processWithoutLog !== undefined) {
+    return `there are no events of process ${processWithoutLog}`;
+  }
+  const expectedLogs = index.logs.filter((log) => !log.gone);
+  const partialDelivery = findPartialDelivery(index, expectedLogs);
+  if (partialDelivery === null) return null;
+  const logWithoutMessage = expectedLogs.find((log) => !log.firsts.includes(partialDelivery.m))!;
+  return `process ${logWithoutMessage.process} didn't finish, and hasn't delivered ` +
+    index.nameOf(partialDelivery.m);
 }

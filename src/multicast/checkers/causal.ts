@@ -36,8 +36,8 @@ import { holdsUnless, type Verdict, violated } from "./verdict.ts";
 export function checkCausal(index: MessageIndex, receivers = index.logs): Verdict {
   const fifo = checkFifoFor("causal", index, receivers);
   if (fifo.outcome === "violated") return fifo;
-  let doubt = fifo.reason;
-  const senders = index.logs.map((log) => ({ log, actions: bindingActions(log, index) }));
+  let inconclusiveReason = fifo.reason;
+  const senders = index.logs.map((log) => ({ log, actions: dependencyActions(log, index) }));
   const senderCount = (index.logs.at(-1)?.process ?? 0) + 1;
   for (const receiver of receivers) {
     const counts = new Uint32Array(senderCount);
@@ -46,88 +46,100 @@ export function checkCausal(index: MessageIndex, receivers = index.logs): Verdic
     }
     for (const { log: sender, actions } of senders) {
       const count = counts[sender.process]!;
-      const fault = count === 0 ? null : findViolation(actions, count, receiver, index);
-      if (fault === null) continue;
-      if (!fault.excused) return describe(sender, receiver, fault, index);
-      doubt ??= `process ${receiver.process}'s damaged log has ` +
-        `${index.nameOf(fault.delivered)} without ${index.nameOf(fault.dependency)}`;
+      const violation = count === 0 ? null : findViolation(actions, count, receiver, index);
+      if (violation === null) continue;
+      if (!violation.excused) return describeViolation(sender, receiver, violation, index);
+      inconclusiveReason ??= `process ${receiver.process}'s damaged log has ` +
+        `${index.nameOf(violation.delivered)} without ${index.nameOf(violation.dependency)}`;
     }
   }
-  return holdsUnless("causal", doubt ?? findUnknown(index));
+  return holdsUnless("causal", inconclusiveReason ?? findUnknownDependencies(index));
 }
 
 /** A message was delivered before, or without, one of its dependencies. */
 interface CausalViolation {
   delivered: number;
   dependency: number;
-  /** The dependency may be in a hole of the receiver's journal. */
+  /** Whether the dependency may be in a gap of the receiver's damaged journal. */
   excused: boolean;
 }
 
 /** Returns a process's actions, without the deliveries that don't count as dependencies. */
-function bindingActions(log: DeliveryLog, index: MessageIndex): Int32Array {
-  const ahead = index.aheadOf(log);
-  return ahead.size === 0 ? log.actions : log.actions.filter((action) => !ahead.has(action));
+function dependencyActions(log: DeliveryLog, index: MessageIndex): Int32Array {
+  const nonUniformMessages = index.aheadOf(log);
+  return nonUniformMessages.size === 0
+    ? log.actions
+    : log.actions.filter((action) => !nonUniformMessages.has(action));
 }
 
-/** @param count The number of the multicasts among `actions` that the receiver delivered. */
+/**
+ * Returns the receiver's first violation against one sender's actions, or null.
+ *
+ * @param remainingCount The number of the multicasts among `actions` that the receiver delivered.
+ */
 function findViolation(
   actions: Int32Array,
-  count: number,
+  remainingCount: number,
   receiver: DeliveryLog,
   index: MessageIndex,
 ): CausalViolation | null {
   const positions = index.positionsIn(receiver);
-  let last = -1; // The receiver's last position of any dependency so far.
+  let lastPosition = -1; // The receiver's last position of any dependency so far.
   let lastDependency = -1; // The dependency at that position.
-  let never = -1; // A dependency that the receiver never delivered.
-  let excused: CausalViolation | null = null;
+  let undeliveredDependency = -1; // A dependency that the receiver never delivered.
+  let isInconclusive: CausalViolation | null = null;
   for (const action of actions) {
     const m = action < 0 ? ~action : action;
     const position = positions[m]!;
     if (action < 0 && position >= 0) {
-      if (last > position) return { delivered: m, dependency: lastDependency, excused: false };
-      if (never >= 0) {
-        const fault = { delivered: m, dependency: never, excused: receiver.damaged };
-        if (!receiver.damaged) return fault;
-        excused ??= fault;
+      if (lastPosition > position) {
+        return { delivered: m, dependency: lastDependency, excused: false };
       }
-      if (--count === 0) break;
+      if (undeliveredDependency >= 0) {
+        const violation = {
+          delivered: m,
+          dependency: undeliveredDependency,
+          excused: receiver.damaged,
+        };
+        if (!receiver.damaged) return violation;
+        isInconclusive ??= violation;
+      }
+      if (--remainingCount === 0) break;
     }
     if (position < 0) {
-      if (never < 0) never = m;
-    } else if (position > last) {
-      last = position;
+      if (undeliveredDependency < 0) undeliveredDependency = m;
+    } else if (position > lastPosition) {
+      lastPosition = position;
       lastDependency = m;
     }
   }
-  return excused;
+  return isInconclusive;
 }
 
-function describe(
+function describeViolation(
   sender: DeliveryLog,
   receiver: DeliveryLog,
   { delivered, dependency }: CausalViolation,
   index: MessageIndex,
 ): Verdict {
-  const late = index.sight(receiver, dependency);
-  const fault = late.position < 0 ? "but never" : "before";
-  const did = index.senderOf(dependency) === sender.process ? "multicast" : "delivered";
+  const dependencyDelivery = index.sight(receiver, dependency);
+  const relation = dependencyDelivery.position < 0 ? "but never" : "before";
+  const verb = index.senderOf(dependency) === sender.process ? "multicast" : "delivered";
   const message = index.nameOf(delivered);
   return violated(
     "causal",
-    `process ${receiver.process} delivered ${message} ${fault} ${late.message}, ` +
-      `which process ${sender.process} had ${did} before it multicast ${message}`,
-    [index.sight(receiver, delivered), late],
+    `process ${receiver.process} delivered ${message} ${relation} ${dependencyDelivery.message}, ` +
+      `which process ${sender.process} had ${verb} before it multicast ${message}`,
+    [index.sight(receiver, delivered), dependencyDelivery],
   );
 }
 
 /** Finds a delivered message whose multicast may have happened but is in no journal. */
-function findUnknown(index: MessageIndex): string | null {
+function findUnknownDependencies(index: MessageIndex): string | null {
   for (const log of index.logs) {
     for (const m of log.firsts) {
-      const isShown = index.multicastEvents[m]! >= 0 || index.isGone(index.senderOf(m));
-      if (isShown || index.neverMulticast(m)) continue;
+      const isAccountedFor = index.multicastEvents[m]! >= 0 || index.isGone(index.senderOf(m));
+      if (isAccountedFor || index.neverMulticast(m)) continue;
       return `no log shows what ${index.nameOf(m)}, delivered by process ${log.process}, ` +
         "depends on";
     }

@@ -65,7 +65,7 @@ export interface DigestMeasures {
 export interface DigestCheckResult
   extends Omit<CheckResult, "measures" | "latencyMs" | "latencyMessages" | "ownLatencyMs"> {
   readonly measures: DigestMeasures;
-  /** Digests don't keep the times of single messages. */
+  /** Digests don't keep the times of individual messages. */
   readonly latencyMs: null;
   readonly latencyMessages: 0;
   readonly ownLatencyMs: null;
@@ -74,7 +74,7 @@ export interface DigestCheckResult
 /** Takes O(N³) time for N processes. */
 export function checkDigests(run: DigestRun): DigestCheckResult {
   const logs = digestLogs(run);
-  const missing = missingProcess(run);
+  const processWithoutDigest = missingProcess(run);
   const verdicts = {
     integrity: checkIntegrity(run, logs),
     validity: checkValidity(run, logs),
@@ -89,7 +89,7 @@ export function checkDigests(run: DigestRun): DigestCheckResult {
   return {
     verdicts: exceptUnseen(
       verdicts,
-      missing === undefined ? null : `process ${missing} left no digest`,
+      processWithoutDigest === undefined ? null : `process ${processWithoutDigest} left no digest`,
     ),
     measures: measureDigests(run, logs),
     latencyMs: null,
@@ -104,36 +104,37 @@ export function checkDigests(run: DigestRun): DigestCheckResult {
 
 function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("integrity", "there is no digest");
-  let doubt: string | null = null;
+  let inconclusiveReason: string | null = null;
   for (const log of logs) {
     const { process, digest: { firstRepeat, firstEarly } } = log;
     if (firstRepeat !== null) {
       const sentence = `process ${process} delivered ${formatMessage(firstRepeat)} twice`;
-      return violated("integrity", sentence, [toSighting(process, firstRepeat)]);
+      return violated("integrity", sentence, [toWitnessEvent(process, firstRepeat)]);
     }
     // A message not known to have been multicast at all is handled below.
     if (firstEarly !== null && firstEarly.seq <= log.digest.multicast) {
       const sentence = `process ${process} delivered its own ${
         formatMessage(firstEarly)
       } before it multicast it`;
-      return violated("integrity", sentence, [toSighting(process, firstEarly)]);
+      return violated("integrity", sentence, [toWitnessEvent(process, firstEarly)]);
     }
-    const unknown = findUnknown(run, log);
-    if (unknown?.outcome === "violated") return unknown;
-    doubt ??= unknown?.reason ?? (areDuplicatesKnown(log.digest) ? null : describeUnplaced(log));
+    const unsentVerdict = findUnsentDelivery(run, log);
+    if (unsentVerdict?.outcome === "violated") return unsentVerdict;
+    inconclusiveReason ??= unsentVerdict?.reason ??
+      (areDuplicatesKnown(log.digest) ? null : describePossibleDuplicates(log));
   }
-  return holdsUnless("integrity", doubt);
+  return holdsUnless("integrity", inconclusiveReason);
 }
 
 /** Finds a delivery that its sender is not known to have multicast. */
-function findUnknown({ digests, incomplete }: DigestRun, { process, digest }: DigestLog) {
-  let doubt: Verdict | null = null;
+function findUnsentDelivery({ digests, incomplete }: DigestRun, { process, digest }: DigestLog) {
+  let inconclusiveReason: Verdict | null = null;
   for (const [sender, { highest }] of digest.senders.entries()) {
     const multicast = digests.get(sender)?.multicast ?? 0;
     if (highest <= multicast) continue;
     const message = `${sender}:${highest}`;
     if (incomplete.has(sender) || !digests.has(sender)) {
-      doubt ??= inconclusive(
+      inconclusiveReason ??= inconclusive(
         "integrity",
         `process ${process} delivered ${message}, and process ${sender} left no complete digest ` +
           "to say whether it multicast it",
@@ -143,13 +144,13 @@ function findUnknown({ digests, incomplete }: DigestRun, { process, digest }: Di
     return violated(
       "integrity",
       `process ${process} delivered ${message}, which process ${sender} never multicast`,
-      [], // Its position is not kept.
+      [], // Digests don't keep the delivery's position.
     );
   }
-  return doubt;
+  return inconclusiveReason;
 }
 
-function describeUnplaced({ process, digest }: DigestLog): string {
+function describePossibleDuplicates({ process, digest }: DigestLog): string {
   const count = sumBy(digest.senders, ({ unplaced }) => unplaced);
   return `process ${process} delivered ${count} messages so late that they may be duplicates`;
 }
@@ -158,30 +159,32 @@ function describeUnplaced({ process, digest }: DigestLog): string {
 
 function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("validity", "there is no digest");
-  let doubt: string | null = null;
+  let inconclusiveReason: string | null = null;
   for (const log of logs) {
     const { process, complete, digest: { multicast } } = log;
-    const own = log.digest.senders[process]!;
+    const ownCounts = log.digest.senders[process]!;
     // Messages that the process didn't multicast don't count.
-    const fewest = own.highest > multicast ? 0 : minDistinct(own);
-    if (fewest === multicast) continue;
-    const most = maxDistinct(own);
-    if (complete && most < multicast) {
+    const minDelivered = ownCounts.highest > multicast ? 0 : minDistinct(ownCounts);
+    if (minDelivered === multicast) continue;
+    const maxDelivered = maxDistinct(ownCounts);
+    if (complete && maxDelivered < multicast) {
       return violated(
         "validity",
-        `process ${process} multicast ${multicast} messages and delivered ${most} of them`,
-        own.highest < multicast
-          ? [toSighting(process, { sender: process, seq: own.highest + 1, position: -1 })]
+        `process ${process} multicast ${multicast} messages and delivered ${maxDelivered} of them`,
+        ownCounts.highest < multicast
+          ? [toWitnessEvent(process, { sender: process, seq: ownCounts.highest + 1, position: -1 })]
           : [],
       );
     }
-    doubt ??= complete
+    inconclusiveReason ??= complete
       ? `process ${process} may not have delivered all of its ${multicast} messages`
       : `process ${process} didn't finish, and hasn't delivered all that it multicast`;
   }
-  const missing = missingProcess(run);
-  if (missing !== undefined) doubt ??= `process ${missing} left no digest`;
-  return holdsUnless("validity", doubt);
+  const processWithoutDigest = missingProcess(run);
+  if (processWithoutDigest !== undefined) {
+    inconclusiveReason ??= `process ${processWithoutDigest} left no digest`;
+  }
+  return holdsUnless("validity", inconclusiveReason);
 }
 
 // --- FIFO and causal order
@@ -192,12 +195,12 @@ function checkFifo(
   logs: readonly DigestLog[],
 ): Verdict {
   if (logs.length === 0) return inconclusive(property, "there is no digest");
-  let doubt: string | null = null;
+  let inconclusiveReason: string | null = null;
   for (const { process, digest: { firstSkip } } of logs) {
     if (firstSkip === null) continue;
     const { sender, seq } = firstSkip;
     if (seq > (digests.get(sender)?.multicast ?? 0)) {
-      doubt ??=
+      inconclusiveReason ??=
         `no digest says that ${formatMessage(firstSkip)}, delivered by process ${process}, was ` +
         "multicast";
       continue;
@@ -205,10 +208,10 @@ function checkFifo(
     const sentence =
       `process ${process} delivered ${formatMessage(firstSkip)} before or without one of ` +
       `the messages that process ${sender} multicast earlier`;
-    return violated(property, sentence, [toSighting(process, firstSkip)]);
+    return violated(property, sentence, [toWitnessEvent(process, firstSkip)]);
   }
   // If no number was skipped, every delivery was in sequence or a duplicate.
-  return holdsUnless(property, doubt);
+  return holdsUnless(property, inconclusiveReason);
 }
 
 /**
@@ -220,22 +223,26 @@ function checkCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (fifo.outcome !== "holds") return fifo;
   const multicasts = range(processes).map((p) => digests.get(p)?.multicast ?? 0);
   const areMulticastsConfirmed = multicasts.every((count, p) => highestDelivered(p, logs) <= count);
-  const isSingle = multicasts.filter((count) => count > 0).length <= 1;
+  const hasSingleSender = multicasts.filter((count) => count > 0).length <= 1;
   // A message delivered before its multicast may be its own cause.
-  const isEarly = logs.some(({ digest }) => digest.firstEarly !== null);
-  return areMulticastsConfirmed && isSingle && !isEarly ? fifo : inconclusive("causal", NO_LOGS);
+  const hasEarlyDelivery = logs.some(({ digest }) => digest.firstEarly !== null);
+  return areMulticastsConfirmed && hasSingleSender && !hasEarlyDelivery
+    ? fifo
+    : inconclusive("causal", NO_LOGS);
 }
 
 // --- total order
 
-function checkTotal(run: DigestRun, all: readonly DigestLog[]): Verdict {
-  const doubtful = tooFewLogs("total", run, all, "digest");
-  if (doubtful !== null) return doubtful;
+function checkTotal(run: DigestRun, allLogs: readonly DigestLog[]): Verdict {
+  const tooFewVerdict = tooFewLogs("total", run, allLogs, "digest");
+  if (tooFewVerdict !== null) return tooFewVerdict;
   // A process without deliveries agrees with all others.
-  const [first, ...others] = all.filter(({ digest }) => deliveries(digest) > 0);
+  const [first, ...others] = allLogs.filter(({ digest }) => deliveries(digest) > 0);
   if (first === undefined || others.length === 0) return holds("total");
-  const late = [first, ...others].find(({ digest }) => !areDuplicatesKnown(digest));
-  if (late !== undefined) return inconclusive("total", describeUnplaced(late));
+  const uncertainLog = [first, ...others].find(({ digest }) => !areDuplicatesKnown(digest));
+  if (uncertainLog !== undefined) {
+    return inconclusive("total", describePossibleDuplicates(uncertainLog));
+  }
   const logs = [first, ...others];
   const pair = findReordered(logs);
   if (pair !== null) {
@@ -254,11 +261,11 @@ function checkTotal(run: DigestRun, all: readonly DigestLog[]): Verdict {
 
 /** Finds two processes that delivered the same set in different sequences. */
 function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | null {
-  const firstOf = new Map<string, DigestLog>();
+  const firstLogBySetHash = new Map<string, DigestLog>();
   for (const log of logs) {
     const { setHash, sequenceHash } = log.digest;
-    const first = firstOf.get(setHash);
-    if (first === undefined) firstOf.set(setHash, log);
+    const first = firstLogBySetHash.get(setHash);
+    if (first === undefined) firstLogBySetHash.set(setHash, log);
     else if (first.digest.sequenceHash !== sequenceHash) return [first.process, log.process];
   }
   return null;
@@ -267,22 +274,22 @@ function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | nul
 // --- measures
 
 function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasures {
-  const isKnown = logs.every(({ digest }) => areDuplicatesKnown(digest));
+  const areCountsExact = logs.every(({ digest }) => areDuplicatesKnown(digest));
   const messages = countMessages(run, logs);
   const total = messages === null ? null : sumBy(messages, (count) => count);
   const repeated = sumBy(logs, ({ digest }) => sumBy(digest.senders, (counts) => counts.repeated));
-  const lostBy = (some: readonly DigestLog[]) => {
-    const different = sumBy(some, ({ digest }) => sumBy(digest.senders, minDistinct));
-    return isKnown && total !== null ? some.length * total - different : null;
+  const countLost = (selectedLogs: readonly DigestLog[]) => {
+    const distinctCount = sumBy(selectedLogs, ({ digest }) => sumBy(digest.senders, minDistinct));
+    return areCountsExact && total !== null ? selectedLogs.length * total - distinctCount : null;
   };
   return {
     compared: logs.length,
     messages: total,
     rounds: Math.max(0, ...logs.map(({ digest }) => deliveries(digest))),
-    roundsOutOfOrder: isKnown && areIdentical(logs) ? 0 : null,
-    lost: lostBy(logs),
-    pending: lostBy(logs.filter(({ complete }) => !complete)),
-    duplicated: isKnown ? repeated : null,
+    roundsOutOfOrder: areCountsExact && areIdentical(logs) ? 0 : null,
+    lost: countLost(logs),
+    pending: countLost(logs.filter(({ complete }) => !complete)),
+    duplicated: areCountsExact ? repeated : null,
   };
 }
 
@@ -295,14 +302,14 @@ function countMessages({ processes, digests }: DigestRun, logs: readonly DigestL
   const counts: number[] = [];
   for (const sender of range(processes)) {
     const highest = highestDelivered(sender, logs);
-    const own = digests.get(sender);
-    if (own !== undefined && highest > own.multicast) return null;
+    const senderDigest = digests.get(sender);
+    if (senderDigest !== undefined && highest > senderDigest.multicast) return null;
     const isCovered = highest === 0 || logs.some(({ digest }) => {
-      const counted = digest.senders[sender]!;
-      return counted.highest === highest && minDistinct(counted) === highest;
+      const senderCounts = digest.senders[sender]!;
+      return senderCounts.highest === highest && minDistinct(senderCounts) === highest;
     });
-    if (own === undefined && !isCovered) return null;
-    counts.push(own?.multicast ?? highest);
+    if (senderDigest === undefined && !isCovered) return null;
+    counts.push(senderDigest?.multicast ?? highest);
   }
   return counts;
 }
@@ -334,6 +341,6 @@ function formatMessage({ sender, seq }: DigestDelivery): string {
   return `${sender}:${seq}`;
 }
 
-function toSighting(process: ProcessId, { sender, seq, position }: DigestDelivery): Sighting {
+function toWitnessEvent(process: ProcessId, { sender, seq, position }: DigestDelivery): Sighting {
   return { process, position, message: `${sender}:${seq}` };
 }

@@ -1,9 +1,9 @@
 /**
- * Runs all checkers and measures on a run, and lists the properties that each order promises.
+ * Runs all checkers and measures on a run, and lists the properties that each order requires.
  *
  * ```ts
  * import { Journal } from "../../history/journal.ts";
- * import { checkRun, firstBroken, promised } from "./check_run.ts";
+ * import { checkRun, firstViolatedVerdict, requiredProperties } from "./check_run.ts";
  *
  * const journal = new Journal(0);
  * journal.multicast(1, 1, NaN, 100);
@@ -11,7 +11,7 @@
  * const run = { processes: 1, journals: new Map([[0, journal]]), incomplete: new Set<number>() };
  * const result = checkRun(run);
  * console.assert(result.verdicts.total.outcome === "holds");
- * console.assert(firstBroken(promised("lamport"), result) === null);
+ * console.assert(firstViolatedVerdict(requiredProperties("lamport"), result) === null);
  * ```
  */
 
@@ -67,7 +67,7 @@ export interface CheckOptions {
   order?: string;
   /** The delivery that latency is measured to; `last-delivery` by default. */
   latencyOf?: LatencyOf;
-  /** Processes whose journals may have holes, since some lines were unreadable. */
+  /** The processes whose journals may have gaps, since some lines were unreadable. */
   damaged?: ReadonlySet<ProcessId>;
   /** The processes that are known to have exited during the run. */
   ended?: ReadonlySet<ProcessId>;
@@ -98,41 +98,48 @@ export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
     Object.entries(CHECKS).map(([property, check]) => [property, check(index)]),
   ) as Record<Property, Verdict>;
   const { latencyOf = "last-delivery", unseen = null, ended = new Set() } = options;
-  const own = latencies(index, "own-delivery");
-  const reported = latencyOf === "own-delivery" ? own : latencies(index, latencyOf);
+  const ownLatencies = latencies(index, "own-delivery");
+  const reportedLatencies = latencyOf === "own-delivery"
+    ? ownLatencies
+    : latencies(index, latencyOf);
   return {
     verdicts: exceptUnseen(verdicts, index.unseen() ?? unseen),
     measures: measure(index),
-    latencyMs: percentiles(reported),
-    latencyMessages: reported.length,
-    ownLatencyMs: percentiles(own),
+    latencyMs: percentiles(reportedLatencies),
+    latencyMessages: reportedLatencies.length,
+    ownLatencyMs: percentiles(ownLatencies),
     deliveredPerSecond: deliveredPerSecond(index),
     views: index.views?.changes(ended) ?? null,
   };
 }
 
-const FIFO = ["integrity", "validity", "agreement", "fifo"] as const;
-const TOTAL = [...FIFO, "causal", "total", "views"] as const;
+const FIFO_PROPERTIES = ["integrity", "validity", "agreement", "fifo"] as const;
+const TOTAL_ORDER_PROPERTIES = [...FIFO_PROPERTIES, "causal", "total", "views"] as const;
 
-const PROMISES: ReadonlyMap<string, readonly Property[]> = new Map<string, readonly Property[]>([
+const REQUIRED_PROPERTIES: ReadonlyMap<string, readonly Property[]> = new Map<
+  string,
+  readonly Property[]
+>([
   // Best effort, but duplicates are dropped and a process delivers its own messages.
   ["none", ["integrity", "validity"]],
-  ["fifo", [...FIFO, "views"]],
-  ["causal", [...FIFO, "causal", "views"]],
-  ["lamport", TOTAL],
-  ["sequencer", TOTAL],
+  ["fifo", [...FIFO_PROPERTIES, "views"]],
+  ["causal", [...FIFO_PROPERTIES, "causal", "views"]],
+  ["lamport", TOTAL_ORDER_PROPERTIES],
+  ["sequencer", TOTAL_ORDER_PROPERTIES],
 ]);
 
 /**
- * Returns the properties that an order promises, in reporting order.
+ * Returns the properties that an order must satisfy, in reporting order.
  *
  * @throws {RangeError} There is no such order.
  */
 export function promised(order: string): readonly Property[] {
-  const properties = PROMISES.get(order);
+  const properties = REQUIRED_PROPERTIES.get(order);
   if (properties === undefined) {
     throw new RangeError(
-      `There is no order ${JSON.stringify(order)}; there are ${[...PROMISES.keys()].join(", ")}`,
+      `There is no order ${JSON.stringify(order)}; there are ${
+        [...REQUIRED_PROPERTIES.keys()].join(", ")
+      }`,
     );
   }
   return properties;
@@ -143,6 +150,8 @@ export function firstBroken(
   properties: readonly Property[],
   result: Pick<CheckResult, "verdicts">,
 ): Verdict | null {
-  const broken = properties.find((property) => result.verdicts[property].outcome === "violated");
-  return broken === undefined ? null : result.verdicts[broken];
+  const violatedProperty = properties.find((property) =>
+    result.verdicts[property].outcome === "violated"
+  );
+  return violatedProperty === undefined ? null : result.verdicts[violatedProperty];
 }

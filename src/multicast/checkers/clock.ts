@@ -24,46 +24,50 @@ const VERBS = ["multicast", "received", "delivered"] as const;
 /** Takes O(E) time for E events. */
 export function checkClock(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("clock", "there is no log");
-  let timed = false;
+  let hasLogicalTimes = false;
   for (const log of index.logs) {
     const violation = findC1Violation(log) ?? findC2Violation(log, index);
     if (violation !== null) return violation;
-    timed ||= log.columns.time.some((time) => !Number.isNaN(time));
+    hasLogicalTimes ||= log.columns.time.some((time) => !Number.isNaN(time));
   }
-  return timed ? holds("clock") : inconclusive("clock", "no log records a logical clock");
+  return hasLogicalTimes ? holds("clock") : inconclusive("clock", "no log records a logical clock");
 }
 
 /** C1: finds two events of one process between which the clock didn't advance. */
 function findC1Violation(log: DeliveryLog): Verdict | null {
   const { kind, time } = log.columns;
-  let counted = -1; // The last event that the clock counts.
-  let read = -1; // The last delivery.
+  let lastClockEvent = -1; // The last multicast or receipt.
+  let lastDelivery = -1;
   for (let event = 0; event < kind.length; event++) {
     if (Number.isNaN(time[event]!)) continue;
     if (kind[event] === DELIVER) {
-      if (read >= 0 && time[event]! < time[read]!) return describeC1Violation(log, read, event);
-      read = event;
-    } else if (kind[event] === MULTICAST || kind[event] === RECEIVE) {
-      if (counted >= 0 && !(time[event]! > time[counted]!)) {
-        return describeC1Violation(log, counted, event);
+      if (lastDelivery >= 0 && time[event]! < time[lastDelivery]!) {
+        return describeC1Violation(log, lastDelivery, event);
       }
-      counted = event;
+      lastDelivery = event;
+    } else if (kind[event] === MULTICAST || kind[event] === RECEIVE) {
+      if (lastClockEvent >= 0 && !(time[event]! > time[lastClockEvent]!)) {
+        return describeC1Violation(log, lastClockEvent, event);
+      }
+      lastClockEvent = event;
     }
   }
   return null;
 }
 
-function describeC1Violation(log: DeliveryLog, before: number, after: number): Verdict {
+function describeC1Violation(log: DeliveryLog, earlierEvent: number, laterEvent: number): Verdict {
   const { kind, time } = log.columns;
-  const first = nameEvent(log, before);
-  const second = nameEvent(log, after);
+  const first = formatEventMessage(log, earlierEvent);
+  const second = formatEventMessage(log, laterEvent);
   return violated(
     "clock",
-    `process ${log.process} ${VERBS[kind[before]!]} ${first} at time ${time[before]}, ` +
-      `then ${VERBS[kind[after]!]} ${second} at time ${time[after]}`,
+    `process ${log.process} ${VERBS[kind[earlierEvent]!]} ${first} at time ${
+      time[earlierEvent]
+    }, ` +
+      `then ${VERBS[kind[laterEvent]!]} ${second} at time ${time[laterEvent]}`,
     [
-      { process: log.process, position: before, message: first },
-      { process: log.process, position: after, message: second },
+      { process: log.process, position: earlierEvent, message: first },
+      { process: log.process, position: laterEvent, message: second },
     ],
   );
 }
@@ -74,28 +78,30 @@ function findC2Violation(log: DeliveryLog, index: MessageIndex): Verdict | null 
   for (let event = 0; event < kind.length; event++) {
     if (kind[event] !== RECEIVE && kind[event] !== DELIVER) continue;
     const m = index.find(sender[event]!, seq[event]!);
-    const multicast = m < 0 ? -1 : index.multicastEvents[m]!;
-    if (multicast < 0) continue; // No journal records its multicast.
-    const origin = index.logOf(sender[event]!)!;
-    const sent = origin.columns.time[multicast]!;
+    const multicastEvent = m < 0 ? -1 : index.multicastEvents[m]!;
+    if (multicastEvent < 0) continue; // No journal records its multicast.
+    const senderLog = index.logOf(sender[event]!)!;
+    const multicastTime = senderLog.columns.time[multicastEvent]!;
     // Both comparisons are false if a time is missing.
-    const back = kind[event] === RECEIVE ? time[event]! <= sent : time[event]! < sent;
-    if (!back) continue;
-    const message = nameEvent(log, event);
+    const isTooEarly = kind[event] === RECEIVE
+      ? time[event]! <= multicastTime
+      : time[event]! < multicastTime;
+    if (!isTooEarly) continue;
+    const message = formatEventMessage(log, event);
     return violated(
       "clock",
       `process ${log.process} ${VERBS[kind[event]!]} ${message} at time ${time[event]}, ` +
-        `but process ${origin.process} multicast it at time ${sent}`,
+        `but process ${senderLog.process} multicast it at time ${multicastTime}`,
       [
         { process: log.process, position: event, message },
-        { process: origin.process, position: multicast, message },
+        { process: senderLog.process, position: multicastEvent, message },
       ],
     );
   }
   return null;
 }
 
-function nameEvent({ process, columns }: DeliveryLog, event: number): string {
+function formatEventMessage({ process, columns }: DeliveryLog, event: number): string {
   const sender = columns.kind[event] === MULTICAST ? process : columns.sender[event]!;
   return `${sender}:${columns.seq[event]}`;
 }

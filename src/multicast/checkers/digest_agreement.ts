@@ -22,36 +22,38 @@ import { holds, inconclusive, type Verdict, violated, violatedBy } from "./verdi
 /** Takes O(N³) time for N processes. */
 export function checkDigestAgreement(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("agreement", "there is no digest");
-  const violation = findHigher(logs) ?? findMore(logs) ?? findDifferentSet(logs);
+  const violation = findHigherSeq(logs) ?? findHigherCount(logs) ?? findDifferentSet(logs);
   if (violation !== null) return violation;
-  const missing = missingProcess(run);
-  const delivered = logs.some(({ digest }) => digest.senders.some(({ highest }) => highest > 0));
-  if (delivered && missing !== undefined) {
-    return inconclusive("agreement", `process ${missing} left no digest`);
+  const processWithoutDigest = missingProcess(run);
+  const hasDeliveries = logs.some(({ digest }) =>
+    digest.senders.some(({ highest }) => highest > 0)
+  );
+  if (hasDeliveries && processWithoutDigest !== undefined) {
+    return inconclusive("agreement", `process ${processWithoutDigest} left no digest`);
   }
   if (hasNoGaps(logs) || isSameSet(logs)) return holds("agreement");
-  const late = logs.find(({ complete }) => !complete);
+  const incompleteLog = logs.find(({ complete }) => !complete);
   return inconclusive(
     "agreement",
-    late === undefined
-      ? "messages are missing, and no logs were kept to say which"
-      : `process ${late.process} didn't finish, and hasn't delivered everything`,
+    incompleteLog === undefined
+      ? "messages are missing, and no logs were kept to identify them"
+      : `process ${incompleteLog.process} didn't finish, and hasn't delivered everything`,
   );
 }
 
 /** Finds a message beyond the highest number a complete process delivered of its sender. */
-function findHigher(logs: readonly DigestLog[]): Verdict | null {
-  for (const other of logs.filter(({ complete }) => complete)) {
+function findHigherSeq(logs: readonly DigestLog[]): Verdict | null {
+  for (const completeLog of logs.filter(({ complete }) => complete)) {
     for (const { process, digest } of logs) {
       const sender = digest.senders.findIndex(({ highest }, s) =>
-        highest > other.digest.senders[s]!.highest
+        highest > completeLog.digest.senders[s]!.highest
       );
       if (sender < 0) continue;
       const message = `${sender}:${digest.senders[sender]!.highest}`;
       const sentence =
-        `process ${process} delivered ${message}, but process ${other.process} never did`;
+        `process ${process} delivered ${message}, but process ${completeLog.process} never did`;
       return violated("agreement", sentence, [
-        { process: other.process, position: -1, message },
+        { process: completeLog.process, position: -1, message },
       ]);
     }
   }
@@ -59,35 +61,36 @@ function findHigher(logs: readonly DigestLog[]): Verdict | null {
 }
 
 /** Finds a process that delivered more messages of a sender than a complete one. */
-function findMore(logs: readonly DigestLog[]): Verdict | null {
-  for (const other of logs.filter(({ complete }) => complete)) {
+function findHigherCount(logs: readonly DigestLog[]): Verdict | null {
+  for (const completeLog of logs.filter(({ complete }) => complete)) {
     for (const log of logs) {
       const sender = log.digest.senders.findIndex((counts, s) =>
-        minDistinct(counts) > maxDistinct(other.digest.senders[s]!)
+        minDistinct(counts) > maxDistinct(completeLog.digest.senders[s]!)
       );
       if (sender < 0) continue;
-      const [more, fewer] = [log, other].map(({ digest }) => maxDistinct(digest.senders[sender]!));
-      const sentence = `process ${log.process} delivered ${more} messages from process ` +
-        `${sender}, but process ${other.process} only ${fewer}`;
-      return violatedBy("agreement", sentence, [log.process, other.process]);
+      const higherCount = maxDistinct(log.digest.senders[sender]!);
+      const lowerCount = maxDistinct(completeLog.digest.senders[sender]!);
+      const sentence = `process ${log.process} delivered ${higherCount} messages from process ` +
+        `${sender}, but process ${completeLog.process} only ${lowerCount}`;
+      return violatedBy("agreement", sentence, [log.process, completeLog.process]);
     }
   }
   return null;
 }
 
 /**
- * Finds two processes with different sets, where the complete one's is not larger and so is missing
- * a message.
+ * Finds a complete process and another one with different sets of messages. If the complete
+ * process's set isn't the larger one, that process is missing a message.
  */
 function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
-  const placed = logs.filter(({ digest }) => areDuplicatesKnown(digest));
-  for (const other of placed.filter(({ complete }) => complete)) {
-    for (const log of placed) {
-      const isOther = log.digest.setHash !== other.digest.setHash;
-      if (!isOther || distinctCount(log) < distinctCount(other)) continue;
+  const exactLogs = logs.filter(({ digest }) => areDuplicatesKnown(digest));
+  for (const completeLog of exactLogs.filter(({ complete }) => complete)) {
+    for (const log of exactLogs) {
+      const isDifferentSet = log.digest.setHash !== completeLog.digest.setHash;
+      if (!isDifferentSet || distinctCount(log) < distinctCount(completeLog)) continue;
       const sentence =
-        `process ${log.process} delivered a message that process ${other.process} never did`;
-      return violatedBy("agreement", sentence, [log.process, other.process]);
+        `process ${log.process} delivered a message that process ${completeLog.process} never did`;
+      return violatedBy("agreement", sentence, [log.process, completeLog.process]);
     }
   }
   return null;

@@ -2,7 +2,8 @@
  * A run with digests instead of journals, and the facts that follow from one digest.
  *
  * As with journals, an event that a *complete* process doesn't record didn't happen, while an
- * *incomplete* process may have continued.
+ * *incomplete* process may have continued. A digest counts a delivery as *unplaced* if it came so
+ * late that it may be a duplicate.
  */
 
 import type { ProcessId } from "../../base/process.ts";
@@ -50,7 +51,7 @@ export function deliveries({ senders }: DigestSummary): number {
   return sumBy(senders, ({ delivered }) => delivered);
 }
 
-/** Whether it is known for each delivery if it was a duplicate. */
+/** Whether the digest can tell for every delivery if it was a duplicate. */
 export function areDuplicatesKnown({ senders }: DigestSummary): boolean {
   return senders.every(({ unplaced }) => unplaced === 0);
 }

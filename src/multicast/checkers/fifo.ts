@@ -31,13 +31,13 @@ export function checkFifoFor(
   receivers = index.logs,
 ): Verdict {
   if (index.logs.length === 0) return inconclusive(property, "there is no log");
-  let doubt = index.sequences.doubt;
+  let inconclusiveReason = index.sequences.doubt;
   for (const log of receivers) {
-    const fault = log.damaged ? findLate(log, index) : findOutOfSequence(log, index);
-    if (fault !== null) return describe(property, log, fault, index);
-    if (log.damaged) doubt ??= describeHole(log, index);
+    const violation = log.damaged ? findLateDelivery(log, index) : findOutOfSequence(log, index);
+    if (violation !== null) return describeViolation(property, log, violation, index);
+    if (log.damaged) inconclusiveReason ??= describeGap(log, index);
   }
-  return holdsUnless(property, doubt);
+  return holdsUnless(property, inconclusiveReason);
 }
 
 /** `delivered` was delivered before `earlier`, which the same sender had multicast first. */
@@ -49,58 +49,60 @@ interface FifoViolation {
 /** Finds the first message that isn't the next expected from its sender. */
 function findOutOfSequence(log: DeliveryLog, index: MessageIndex): FifoViolation | null {
   const { sequences } = index;
-  const expected = new Map<ProcessId, number>();
+  const expectedRanks = new Map<ProcessId, number>();
   let sender = -1;
-  let next = 0;
+  let expectedRank = 0;
   for (const m of log.firsts) {
     const rank = sequences.rankOf(m);
     if (rank < 0) continue; // The rank is unknown, or the message has no sender, which integrity reports.
     if (index.senderOf(m) !== sender) {
-      expected.set(sender, next);
+      expectedRanks.set(sender, expectedRank);
       sender = index.senderOf(m);
-      next = expected.get(sender) ?? 0;
+      expectedRank = expectedRanks.get(sender) ?? 0;
     }
-    if (rank !== next) return { delivered: m, earlier: sequences.at(sender, next) };
-    next++;
+    if (rank !== expectedRank) return { delivered: m, earlier: sequences.at(sender, expectedRank) };
+    expectedRank++;
   }
   return null;
 }
 
 /** Finds the first message that was delivered after a later one from its sender. Ignores gaps. */
-function findLate(log: DeliveryLog, index: MessageIndex): FifoViolation | null {
+function findLateDelivery(log: DeliveryLog, index: MessageIndex): FifoViolation | null {
   const { sequences } = index;
-  const latest = new Map<ProcessId, number>();
+  const latestBySender = new Map<ProcessId, number>();
   for (const m of log.firsts) {
     const rank = sequences.rankOf(m);
-    if (rank < 0) continue; // As above.
-    const before = latest.get(index.senderOf(m));
-    if (before !== undefined && sequences.rankOf(before) > rank) {
-      return { delivered: before, earlier: m };
+    if (rank < 0) continue; // Skipped, as in `findOutOfSequence`.
+    const previous = latestBySender.get(index.senderOf(m));
+    if (previous !== undefined && sequences.rankOf(previous) > rank) {
+      return { delivered: previous, earlier: m };
     }
-    latest.set(index.senderOf(m), m);
+    latestBySender.set(index.senderOf(m), m);
   }
   return null;
 }
 
 /** Describes a gap in a damaged log without late messages. */
-function describeHole(log: DeliveryLog, index: MessageIndex): string | null {
+function describeGap(log: DeliveryLog, index: MessageIndex): string | null {
   const gap = findOutOfSequence(log, index);
   return gap && `process ${log.process}'s damaged log has ${index.nameOf(gap.delivered)} ` +
       `without ${index.nameOf(gap.earlier)}`;
 }
 
-function describe(
+function describeViolation(
   property: Property,
   log: DeliveryLog,
   { delivered, earlier }: FifoViolation,
   index: MessageIndex,
 ): Verdict {
-  const sighting = index.sight(log, earlier);
-  const fault = sighting.position < 0 ? "but never" : "before";
+  const earlierDelivery = index.sight(log, earlier);
+  const relation = earlierDelivery.position < 0 ? "but never" : "before";
   return violated(
     property,
-    `process ${log.process} delivered ${index.nameOf(delivered)} ${fault} ${sighting.message}, ` +
+    `process ${log.process} delivered ${
+      index.nameOf(delivered)
+    } ${relation} ${earlierDelivery.message}, ` +
       `which process ${index.senderOf(earlier)} multicast earlier`,
-    [index.sight(log, delivered), sighting],
+    [index.sight(log, delivered), earlierDelivery],
   );
 }

@@ -5,8 +5,8 @@
  * whether a message was multicast. If that journal is missing, or is incomplete or damaged and
  * doesn't mention the message, the verdict is inconclusive. The same goes for logs that record no
  * multicasts at all. But an excluded process may have been killed before it could write its last
- * events, so its messages need no proof. The causal checker covers "before" across processes, and
- * this one covers it at the sender.
+ * events, so its messages need no proof. This checker verifies that the multicast precedes the
+ * delivery only at the sender; the causal checker does so across processes.
  *
  * Hadzilacos and Toueg 1994, section 3.1.
  */
@@ -17,39 +17,40 @@ import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts"
 /** Takes O(D) time for D deliveries. */
 export function checkIntegrity(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("integrity", "there is no log");
-  let doubt: string | null = null;
+  let inconclusiveReason: string | null = null;
   for (const log of index.logs) {
-    const violation = findDuplicate(log, index) ?? findUnknown(log, index) ?? findEarly(log, index);
+    const violation = findDuplicate(log, index) ?? findUnsentDelivery(log, index) ??
+      findEarlyDelivery(log, index);
     if (violation !== null) return violation;
-    doubt ??= findUnconfirmed(log, index);
+    inconclusiveReason ??= findUnconfirmedMulticast(log, index);
   }
-  return holdsUnless("integrity", doubt);
+  return holdsUnless("integrity", inconclusiveReason);
 }
 
 function findDuplicate(log: DeliveryLog, index: MessageIndex): Verdict | null {
   const { messages, firsts } = log;
   if (messages.length === firsts.length) return null;
   // Up to the first duplicate, the arrays are equal.
-  let second = 0;
-  while (messages[second] === firsts[second]) second++;
-  const m = messages[second]!;
+  let duplicateIndex = 0;
+  while (messages[duplicateIndex] === firsts[duplicateIndex]) duplicateIndex++;
+  const m = messages[duplicateIndex]!;
   const message = index.nameOf(m);
   return violated("integrity", `process ${log.process} delivered ${message} twice`, [
     index.sight(log, m),
-    { process: log.process, position: second, message },
+    { process: log.process, position: duplicateIndex, message },
   ]);
 }
 
-function findUnknown(log: DeliveryLog, index: MessageIndex): Verdict | null {
+function findUnsentDelivery(log: DeliveryLog, index: MessageIndex): Verdict | null {
   for (const m of log.firsts) {
     if (!index.neverMulticast(m)) continue;
     const sender = index.senderOf(m);
-    const why = index.logOf(sender) === undefined
+    const explanation = index.logOf(sender) === undefined
       ? `but the group has no process ${sender}`
       : `which process ${sender} never multicast`;
     return violated(
       "integrity",
-      `process ${log.process} delivered ${index.nameOf(m)}, ${why}`,
+      `process ${log.process} delivered ${index.nameOf(m)}, ${explanation}`,
       [index.sight(log, m)],
     );
   }
@@ -57,16 +58,16 @@ function findUnknown(log: DeliveryLog, index: MessageIndex): Verdict | null {
 }
 
 /** Finds a message that its sender delivered before multicasting it. */
-function findEarly(log: DeliveryLog, index: MessageIndex): Verdict | null {
+function findEarlyDelivery(log: DeliveryLog, index: MessageIndex): Verdict | null {
   const positions = index.positionsIn(log);
-  let delivered = 0;
+  let deliveredCount = 0;
   for (const action of log.actions) {
     if (action >= 0) {
-      delivered++;
+      deliveredCount++;
       continue;
     }
     const position = positions[~action]!;
-    if (position < 0 || position >= delivered) continue;
+    if (position < 0 || position >= deliveredCount) continue;
     return violated(
       "integrity",
       `process ${log.process} delivered its own ${index.nameOf(~action)} before it multicast it`,
@@ -77,7 +78,7 @@ function findEarly(log: DeliveryLog, index: MessageIndex): Verdict | null {
 }
 
 /** Finds a message whose multicast no journal confirms or denies. */
-function findUnconfirmed(log: DeliveryLog, index: MessageIndex): string | null {
+function findUnconfirmedMulticast(log: DeliveryLog, index: MessageIndex): string | null {
   for (const m of log.firsts) {
     const sender = index.senderOf(m);
     if (index.multicastEvents[m]! >= 0 || index.isGone(sender)) continue;

@@ -13,10 +13,10 @@ export function withLogNames(sentence: string, names: LogNames): string {
   if (names === null) return sentence;
   return sentence.replace(
     /\b(process )(\d+)\b|\b(\d+)(:\d+)\b/g,
-    (whole, word: string | undefined, process: string, sender: string, seq: string) => {
+    (match, prefix: string | undefined, process: string, sender: string, seq: string) => {
       const name = names[Number(process ?? sender)];
-      if (name === undefined) return whole;
-      return word === undefined ? `${name}${seq}` : `${word}${name}`;
+      if (name === undefined) return match;
+      return prefix === undefined ? `${name}${seq}` : `${prefix}${name}`;
     },
   );
 }

@@ -1,9 +1,9 @@
 /**
  * Quantifies the disorder of a run.
  *
- * The original demo counts rounds out of order. That alone is misleading, because one message lost
- * early makes all later rounds differ. So this also counts lost and duplicated messages, moved
- * messages, and inverted pairs.
+ * Round n consists of each process's n-th delivery. Counting the rounds that differ is misleading
+ * on its own, because one message lost early makes all later rounds differ. So this module also
+ * counts lost and duplicated messages, moved messages, and inverted pairs.
  *
  * Only processes that left a whole journal, and stayed in the group or rejoined it, are compared.
  * The others' deliveries are at most partly known, so they never count as lost or out of order.
@@ -60,15 +60,15 @@ export interface Measures {
  */
 export function measure(index: MessageIndex): Measures {
   const { logs, run } = index;
-  const whole = logs.filter(({ damaged, gone, process }) =>
+  const comparedLogs = logs.filter(({ damaged, gone, process }) =>
     !damaged && !gone && !run.cut?.has(process)
   );
   const rounds = Math.max(0, ...logs.map(({ messages }) => messages.length));
   return {
-    compared: whole.length,
+    compared: comparedLogs.length,
     rounds,
-    roundsOutOfOrder: countRoundsOutOfOrder(whole, rounds),
-    ...countLost(index, whole),
+    roundsOutOfOrder: countRoundsOutOfOrder(comparedLogs, rounds),
+    ...countLost(index, comparedLogs),
     duplicated: sum(logs.map(({ messages, firsts }) => messages.length - firsts.length)),
     ...countDisplaced(index),
   };
@@ -81,8 +81,8 @@ function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): nu
   let shortest = reference.messages.length;
   let longest = reference.messages.length;
   for (const { messages } of others) {
-    const common = Math.min(messages.length, reference.messages.length);
-    for (let i = 0; i < common; i++) {
+    const commonEntries = Math.min(messages.length, reference.messages.length);
+    for (let i = 0; i < commonEntries; i++) {
       if (messages[i] !== reference.messages[i]) differs[i] = 1;
     }
     shortest = Math.min(shortest, messages.length);
@@ -94,12 +94,12 @@ function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): nu
 
 function countLost(
   index: MessageIndex,
-  whole: readonly DeliveryLog[],
+  comparedLogs: readonly DeliveryLog[],
 ): Pick<Measures, "messages" | "lost" | "pending"> {
   const deliveredBy = index.countDeliveries(index.logs);
-  const deliveredByWhole = index.countDeliveries(whole);
-  const open = whole.filter(({ complete }) => !complete);
-  const deliveredByOpen = index.countDeliveries(open);
+  const deliveredByCompared = index.countDeliveries(comparedLogs);
+  const unfinishedLogs = comparedLogs.filter(({ complete }) => !complete);
+  const deliveredByUnfinished = index.countDeliveries(unfinishedLogs);
   let messages = 0;
   let lost = 0;
   let pending = 0;
@@ -109,9 +109,9 @@ function countLost(
       (deliveredBy[m]! > 0 && !index.neverMulticast(m));
     if (!wasMulticast) continue;
     messages++;
-    if (deliveredByWhole[m] === 0 && index.isGone(index.senderOf(m))) continue;
-    lost += whole.length - deliveredByWhole[m]!;
-    pending += open.length - deliveredByOpen[m]!;
+    if (deliveredByCompared[m] === 0 && index.isGone(index.senderOf(m))) continue;
+    lost += comparedLogs.length - deliveredByCompared[m]!;
+    pending += unfinishedLogs.length - deliveredByUnfinished[m]!;
   }
   return { messages, lost, pending };
 }
@@ -120,30 +120,31 @@ function countDisplaced(index: MessageIndex): Pick<Measures, "moved" | "inversio
   let moved = 0;
   let inversions = 0;
   const reference = index.logs.reduce<DeliveryLog | undefined>(
-    (best, log) => best === undefined || log.firsts.length > best.firsts.length ? log : best,
+    (longestLog, log) =>
+      longestLog === undefined || log.firsts.length > longestLog.firsts.length ? log : longestLog,
     undefined,
   );
   if (reference === undefined) return { moved, inversions };
   const positions = index.positionsIn(reference);
   for (const log of index.logs) {
     if (log === reference) continue;
-    const common = commonPositions(log, positions);
-    const movedHere = countMoved(common);
-    if (movedHere === 0) continue; // In order: no pair is inverted.
-    moved += movedHere;
-    inversions += countInversions(common);
+    const commonEntries = commonPositions(log, positions);
+    const movedInLog = countMoved(commonEntries);
+    if (movedInLog === 0) continue; // In order: no pair is inverted.
+    moved += movedInLog;
+    inversions += countInversions(commonEntries);
   }
   return { moved, inversions };
 }
 
 /** Returns the reference positions of the messages in both logs, in this log's order. */
 function commonPositions({ firsts }: DeliveryLog, positions: Int32Array): Int32Array {
-  const common = new Int32Array(firsts.length);
+  const commonEntries = new Int32Array(firsts.length);
   let count = 0;
   for (const m of firsts) {
-    if (positions[m]! >= 0) common[count++] = positions[m]!;
+    if (positions[m]! >= 0) commonEntries[count++] = positions[m]!;
   }
-  return common.subarray(0, count);
+  return commonEntries.subarray(0, count);
 }
 
 /** Returns the highest number of messages that any process multicast. */

@@ -1,5 +1,6 @@
 /**
- * Checks pace, a bounded liveness property: messages are delivered as soon as the network allows.
+ * Checks latency bounds, a bounded liveness property: messages are delivered as soon as the network
+ * allows.
  *
  * While faults are active, a delivery may take any time. Once they stop, all repairs must succeed
  * within a bound that depends only on the network. The simulator supplies both the fault-free
@@ -12,7 +13,7 @@ import type { Run } from "../../history/run.ts";
 import type { Sighting } from "../history/message_index.ts";
 import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 
-/** A start, a delivery or an end that took too long. */
+/** A first multicast, a delivery or the end of the run came too late. */
 export interface PaceViolation {
   readonly sentence: string;
   /** The late delivery; empty for a late start or end. */
@@ -30,12 +31,14 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
     process,
     columns: journal.columns(),
   }));
-  const multicasts = new Map(columns.map((each) => [each.process, multicastTimes(each.columns)]));
+  const multicasts = new Map(
+    columns.map((entry) => [entry.process, multicastTimes(entry.columns)]),
+  );
   // Joiners start later, so only the first view's members are checked.
   const isFounder = (process: ProcessId) =>
     (run.journals.get(process)!.views[0]?.number ?? 1) === 1;
-  const first = new Map([...multicasts].filter(([process]) => isFounder(process)));
-  const lateStart = findLateStart(first, bounds);
+  const firstMulticastAt = new Map([...multicasts].filter(([process]) => isFounder(process)));
+  const lateStart = findLateStart(firstMulticastAt, bounds);
   if (lateStart !== null) return { sentence: lateStart, sightings: [] };
   if (isReliable) {
     for (const { process, columns: { kind, sender, seq, at } } of columns) {
@@ -49,13 +52,13 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
         // Messages received through a state transfer have no time.
         if (!(at[i]! > dueAt)) continue;
         const message = `${sender[i]}:${seq[i]}`;
-        const sentence = describe(process, message, at[i]! - multicastAt, bounds);
+        const sentence = describeLateDelivery(process, message, at[i]! - multicastAt, bounds);
         return { sentence, sightings: [{ process, position, message }] };
       }
     }
   }
-  const lateEnd = findLateEnd(run, [...multicasts.values()], bounds);
-  return lateEnd === null ? null : { sentence: lateEnd, sightings: [] };
+  const lateFinish = findLateFinish(run, [...multicasts.values()], bounds);
+  return lateFinish === null ? null : { sentence: lateFinish, sightings: [] };
 }
 
 /** Returns the times of a process's multicasts, indexed by message number. */
@@ -66,60 +69,68 @@ function multicastTimes({ kind, seq, at }: JournalColumns): Millis[] {
 }
 
 /**
- * Returns the deadline for something that started at `since`, or Infinity if no fault-free period
- * was long enough.
+ * Returns the deadline for an operation that started at `startedAt`, or Infinity if no fault-free
+ * period was long enough.
  */
-function findDeadline(since: Millis, calms: readonly FaultFreePeriod[], longestMs: Millis): Millis {
-  for (const { from, to } of calms) {
-    const dueAt = Math.max(since, from) + longestMs;
+function findDeadline(
+  startedAt: Millis,
+  faultFreePeriods: readonly FaultFreePeriod[],
+  boundMs: Millis,
+): Millis {
+  for (const { from, to } of faultFreePeriods) {
+    const dueAt = Math.max(startedAt, from) + boundMs;
     if (dueAt < to) return dueAt;
   }
   return Infinity;
 }
 
-function describe(
+function describeLateDelivery(
   process: ProcessId,
   message: string,
-  tookMs: Millis,
+  elapsedMs: Millis,
   { longestMs }: PaceBounds,
 ): string {
   return `process ${process} delivered ${message} ${
-    seconds(tookMs)
+    formatSeconds(elapsedMs)
   } after its multicast, although ` +
     `nothing had gone wrong for more than ${
-      seconds(longestMs)
+      formatSeconds(longestMs)
     }, and that is enough in this network`;
 }
 
 /** Processes must start multicasting as soon as the handshake is done. */
 function findLateStart(
   multicasts: ReadonlyMap<ProcessId, readonly Millis[]>,
-  { calms, startMs }: PaceBounds,
+  { calms: faultFreePeriods, startMs }: PaceBounds,
 ): string | null {
-  const dueAt = findDeadline(0, calms, startMs);
+  const dueAt = findDeadline(0, faultFreePeriods, startMs);
   for (const [process, times] of multicasts) {
-    const first = times[1];
-    if (first === undefined || first <= dueAt) continue;
-    return `process ${process} didn't multicast before ${seconds(first)}, although nothing had ` +
-      `gone wrong for more than ${seconds(startMs)}, and that is enough in this network`;
+    const firstMulticastAt = times[1];
+    if (firstMulticastAt === undefined || firstMulticastAt <= dueAt) continue;
+    return `process ${process} didn't multicast before ${
+      formatSeconds(firstMulticastAt)
+    }, although nothing had ` +
+      `gone wrong for more than ${formatSeconds(startMs)}, and that is enough in this network`;
   }
   return null;
 }
 
-function findLateEnd(
+function findLateFinish(
   { incomplete }: Run,
   multicasts: readonly Millis[][],
-  { calms, endMs }: PaceBounds,
+  { calms: faultFreePeriods, endMs }: PaceBounds,
 ): string | null {
-  const { from, to } = calms.at(-1)!;
+  const { from, to } = faultFreePeriods.at(-1)!;
   // A process that never finishes is a liveness violation, which is reported separately.
   if (incomplete.size > 0) return null;
-  const since = Math.max(from, ...multicasts.map((times) => times.at(-1) ?? 0));
-  if (to - since <= endMs) return null;
-  return `the last process finished ${seconds(to - since)} after the last multicast, although ` +
-    `nothing went wrong in that time, and ${seconds(endMs)} are enough in this network`;
+  const startedAt = Math.max(from, ...multicasts.map((times) => times.at(-1) ?? 0));
+  if (to - startedAt <= endMs) return null;
+  return `the last process finished ${
+    formatSeconds(to - startedAt)
+  } after the last multicast, although ` +
+    `nothing went wrong in that time, and ${formatSeconds(endMs)} are enough in this network`;
 }
 
-function seconds(ms: Millis): string {
+function formatSeconds(ms: Millis): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

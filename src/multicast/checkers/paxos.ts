@@ -1,7 +1,7 @@
 /**
  * Checks the invariants of Paxos (Lamport 2001, "Paxos Made Simple", section 2) on the messages of
- * view changes. A broken invariant splits a group only after several more faults, so this finds
- * bugs far earlier than the checker of views.
+ * view changes. A violated invariant splits a group only after several more faults, so this finds
+ * bugs far earlier than the view checker.
  *
  * - A process neither promises nor accepts below a ballot that it has promised (P1a).
  * - A promise reports the latest proposal that its sender has accepted.
@@ -23,15 +23,15 @@ import type {
   Successor,
 } from "../history/ballot_log.ts";
 
-/** Describes the first broken invariant, or returns null. */
+/** Describes the first violated invariant, or returns null. */
 export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
   const views = new Map<number, PaxosInstance>();
-  const ended = new Set<string>();
+  const endedIncarnations = new Set<string>();
   const startView = (number: number, members: readonly Member[]) =>
-    views.getOrInsertComputed(number, () => new PaxosInstance(members, ended));
+    views.getOrInsertComputed(number, () => new PaxosInstance(members, endedIncarnations));
   for (const event of log) {
     if (event.kind === "founded") startView(1, event.members);
-    else if (event.kind === "ended") ended.add(incarnationKey(event.member));
+    else if (event.kind === "ended") endedIncarnations.add(incarnationKey(event.member));
     else {
       const { view, from, body } = event.message;
       // A view has ballots only after the decision that names its members.
@@ -52,7 +52,7 @@ export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
 }
 
 /** One process's state in one view, as its messages show it. */
-class Voter {
+class AcceptorState {
   promised = 0;
   accepted = 0;
   knowsDecision = false;
@@ -70,21 +70,21 @@ class Ballot {
   readonly accepts = new Set<ProcessId>();
 }
 
-/** The checking methods return a description of the sender's violation, or null. */
+/** The Paxos instance of one view. Its checks describe the sender's violation, or return null. */
 class PaxosInstance {
   readonly #members: readonly Member[];
-  readonly #ended: ReadonlySet<string>;
-  readonly #voters = new Map<ProcessId, Voter>();
+  readonly #endedIncarnations: ReadonlySet<string>;
+  readonly #acceptors = new Map<ProcessId, AcceptorState>();
   readonly #ballots = new Map<number, Ballot>();
   #decision: Successor | null = null;
 
-  constructor(members: readonly Member[], ended: ReadonlySet<string>) {
+  constructor(members: readonly Member[], endedIncarnations: ReadonlySet<string>) {
     this.#members = members;
-    this.#ended = ended;
+    this.#endedIncarnations = endedIncarnations;
   }
 
   receive(process: ProcessId, from: ProcessId, body: BallotBody): void {
-    if (body.type === "decided") this.#voter(process).knowsDecision = true;
+    if (body.type === "decided") this.#acceptor(process).knowsDecision = true;
     else if (body.type === "accept") this.#ballot(body.ballot).accepts.add(from);
     else if (body.type === "frozen") {
       this.#ballot(body.ballot).promises.set(from, body.accepted?.ballot ?? 0);
@@ -93,82 +93,90 @@ class PaxosInstance {
 
   send(from: ProcessId, body: BallotBody): string | null {
     if (body.type === "outbid") return null; // A rejection is only a hint.
-    if (body.type === "decided") return this.#decide(from, body.successor);
-    const voter = this.#voter(from);
-    if (body.ballot < voter.promised) {
-      return `sent ${body.type} for ballot ${body.ballot} after promising ballot ${voter.promised}`;
+    if (body.type === "decided") return this.#checkDecision(from, body.successor);
+    const acceptor = this.#acceptor(from);
+    if (body.ballot < acceptor.promised) {
+      return `sent ${body.type} for ballot ${body.ballot} after promising ballot ${acceptor.promised}`;
     }
-    voter.promised = body.ballot;
+    acceptor.promised = body.ballot;
     switch (body.type) {
       case "freeze":
-        return this.#coordinate(from, body.ballot);
+        return this.#checkCoordinator(from, body.ballot);
       case "frozen":
-        return this.#report(voter, body.accepted);
+        return this.#checkPromise(acceptor, body.accepted);
       case "propose":
-        return this.#coordinate(from, body.ballot) ??
-          this.#propose(from, body.ballot, body.successor);
+        return this.#checkCoordinator(from, body.ballot) ??
+          this.#checkProposal(from, body.ballot, body.successor);
       case "accept":
-        voter.accepted = body.ballot;
+        acceptor.accepted = body.ballot;
         if (this.#ballot(body.ballot).value !== null) return null;
         return `accepted ballot ${body.ballot}, which has no proposal`;
     }
   }
 
-  #coordinate(from: ProcessId, number: number): string | null {
-    const coordinator = this.#ballot(number).coordinator ??= from;
-    return coordinator === from ? null : `used ballot ${number} of process ${coordinator}`;
+  #checkCoordinator(from: ProcessId, ballotNumber: number): string | null {
+    const coordinator = this.#ballot(ballotNumber).coordinator ??= from;
+    return coordinator === from ? null : `used ballot ${ballotNumber} of process ${coordinator}`;
   }
 
-  #report(voter: Voter, accepted: Accepted | null): string | null {
-    const number = accepted?.ballot ?? 0;
-    if (number !== voter.accepted) {
-      return `reported ${describeProposal(number)} as accepted, but had accepted ${
-        describeProposal(voter.accepted)
+  #checkPromise(acceptor: AcceptorState, accepted: Accepted | null): string | null {
+    const ballotNumber = accepted?.ballot ?? 0;
+    if (ballotNumber !== acceptor.accepted) {
+      return `reported ${describeProposal(ballotNumber)} as accepted, but had accepted ${
+        describeProposal(acceptor.accepted)
       }`;
     }
-    if (accepted === null || this.#hasValue(number, accepted.successor)) return null;
-    return `reported a value that ballot ${number} never had`;
+    if (accepted === null || this.#hasValue(ballotNumber, accepted.successor)) return null;
+    return `reported a value that ballot ${ballotNumber} never had`;
   }
 
-  #propose(from: ProcessId, number: number, value: Successor): string | null {
-    const ballot = this.#ballot(number);
+  #checkProposal(from: ProcessId, ballotNumber: number, value: Successor): string | null {
+    const ballot = this.#ballot(ballotNumber);
     if (ballot.value !== null) {
-      return isSameValue(ballot.value, value) ? null : `proposed two values in ballot ${number}`;
+      return isSameValue(ballot.value, value)
+        ? null
+        : `proposed two values in ballot ${ballotNumber}`;
     }
-    const voter = this.#voter(from);
-    const promises = new Map(ballot.promises).set(from, voter.accepted);
+    const acceptor = this.#acceptor(from);
+    const promises = new Map(ballot.promises).set(from, acceptor.accepted);
     if (!this.#isQuorum(promises)) {
-      return `proposed in ballot ${number} with only the promises of ${
+      return `proposed in ballot ${ballotNumber} with only the promises of ${
         formatProcesses(promises.keys())
       }`;
     }
     // The coordinator may ignore some promises, so each quorum's highest proposal is allowed.
-    const allowed = [...promises.values()].filter((highest) =>
-      this.#isQuorum(new Map([...promises].filter(([, accepted]) => accepted <= highest)))
+    const allowedBallots = [...promises.values()].filter((highestBallot) =>
+      this.#isQuorum(new Map([...promises].filter(([, accepted]) => accepted <= highestBallot)))
     );
     ballot.value = value;
-    ballot.isFree = allowed.some((highest) => this.#allowsFreeChoice(highest, from));
-    voter.accepted = number;
-    if (ballot.isFree || allowed.some((highest) => this.#hasValue(highest, value))) return null;
-    return `ignored ${describeProposal(Math.max(...allowed))} when it proposed in ballot ${number}`;
+    ballot.isFree = allowedBallots.some((highestBallot) =>
+      this.#allowsFreeChoice(highestBallot, from)
+    );
+    acceptor.accepted = ballotNumber;
+    if (
+      ballot.isFree || allowedBallots.some((highestBallot) => this.#hasValue(highestBallot, value))
+    ) return null;
+    return `ignored ${
+      describeProposal(Math.max(...allowedBallots))
+    } when it proposed in ballot ${ballotNumber}`;
   }
 
   /** Whether a coordinator may propose any value if this is the highest accepted ballot. */
-  #allowsFreeChoice(highest: number, from: ProcessId): boolean {
-    const { coordinator, isFree } = this.#ballot(highest);
-    return highest === 0 || (coordinator === from && isFree);
+  #allowsFreeChoice(highestBallot: number, from: ProcessId): boolean {
+    const { coordinator, isFree: isFreelyChosen } = this.#ballot(highestBallot);
+    return highestBallot === 0 || (coordinator === from && isFreelyChosen);
   }
 
-  #decide(from: ProcessId, value: Successor): string | null {
+  #checkDecision(from: ProcessId, value: Successor): string | null {
     this.#decision ??= value;
     if (!isSameValue(this.#decision, value)) return "announced a second, different decision";
-    const voter = this.#voter(from);
-    if (voter.knowsDecision) return null;
-    voter.knowsDecision = true;
+    const acceptor = this.#acceptor(from);
+    if (acceptor.knowsDecision) return null;
+    acceptor.knowsDecision = true;
     // The only survivor decides without sending a proposal.
     if (this.#isQuorum(new Set([from]))) return null;
-    const isChosen = [...this.#ballots].some(([number, { coordinator, accepts }]) =>
-      coordinator === from && this.#hasValue(number, value) &&
+    const isChosen = [...this.#ballots].some(([ballotNumber, { coordinator, accepts }]) =>
+      coordinator === from && this.#hasValue(ballotNumber, value) &&
       this.#isQuorum(new Set(accepts).add(from))
     );
     return isChosen ? null : "decided a value that no quorum had accepted in one ballot";
@@ -177,20 +185,20 @@ class PaxosInstance {
   #isQuorum(present: { has(process: ProcessId): boolean }): boolean {
     const absent = this.#members.filter(({ id }) => !present.has(id));
     return 2 * absent.length < this.#members.length ||
-      absent.every((member) => this.#ended.has(incarnationKey(member)));
+      absent.every((member) => this.#endedIncarnations.has(incarnationKey(member)));
   }
 
-  #hasValue(number: number, value: Successor): boolean {
-    const proposed = this.#ballot(number).value;
+  #hasValue(ballotNumber: number, value: Successor): boolean {
+    const proposed = this.#ballot(ballotNumber).value;
     return proposed !== null && isSameValue(proposed, value);
   }
 
-  #voter(process: ProcessId): Voter {
-    return this.#voters.getOrInsertComputed(process, () => new Voter());
+  #acceptor(process: ProcessId): AcceptorState {
+    return this.#acceptors.getOrInsertComputed(process, () => new AcceptorState());
   }
 
-  #ballot(number: number): Ballot {
-    return this.#ballots.getOrInsertComputed(number, () => new Ballot());
+  #ballot(ballotNumber: number): Ballot {
+    return this.#ballots.getOrInsertComputed(ballotNumber, () => new Ballot());
   }
 }
 

@@ -1,9 +1,10 @@
 /**
  * Checks the prefix property: every delivery log is a prefix of the longest one.
  *
- * This is what total order and agreement look like during a run. It is the strictest property,
- * since it compares position by position, including duplicates. A shorter log is fine. A damaged
- * journal may have lost a line in the middle, so a difference there makes the verdict inconclusive.
+ * Total order and agreement together imply this at any point during a run. It is the strictest
+ * property, since it compares position by position, including duplicates. A shorter log is fine. A
+ * damaged journal may have lost a line in the middle, so a difference there makes the verdict
+ * inconclusive.
  */
 
 import type { DeliveryLog, MessageIndex, Sighting } from "../history/message_index.ts";
@@ -11,27 +12,28 @@ import { holdsUnless, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkPrefix(index: MessageIndex): Verdict {
-  const doubtful = tooFewLogs("prefix", index.run, index.logs, "log");
-  if (doubtful !== null) return doubtful;
-  const longest = findLongest(index.logs);
-  let doubt: string | null = null;
+  const tooFewVerdict = tooFewLogs("prefix", index.run, index.logs, "log");
+  if (tooFewVerdict !== null) return tooFewVerdict;
+  const longestLog = findLongest(index.logs);
+  let inconclusiveReason: string | null = null;
   for (const log of index.logs) {
-    const position = findDifference(log, longest);
+    const position = findDifference(log, longestLog);
     if (position < 0) continue;
-    const here = sight(log, position, index);
-    const there = sight(longest, position, index);
-    if (!log.damaged && !longest.damaged) {
+    const delivery = witnessEventAt(log, position, index);
+    const referenceDelivery = witnessEventAt(longestLog, position, index);
+    if (!log.damaged && !longestLog.damaged) {
       return violated(
         "prefix",
-        `delivery ${position + 1} is ${here.message} at process ${here.process}, ` +
-          `but ${there.message} at process ${there.process}, whose log is the longest`,
-        [here, there],
+        `delivery ${position + 1} is ${delivery.message} at process ${delivery.process}, ` +
+          `but ${referenceDelivery.message} at process ${referenceDelivery.process}, whose log is the longest`,
+        [delivery, referenceDelivery],
       );
     }
-    doubt ??= `process ${log.process}'s log differs from process ${longest.process}'s, ` +
+    inconclusiveReason ??=
+      `process ${log.process}'s log differs from process ${longestLog.process}'s, ` +
       "and one of them is damaged";
   }
-  return holdsUnless("prefix", doubt);
+  return holdsUnless("prefix", inconclusiveReason);
 }
 
 /** Returns the longest log, preferring undamaged ones, and the first among equals. */
@@ -51,7 +53,7 @@ function findDifference({ messages: a }: DeliveryLog, { messages: b }: DeliveryL
   return -1;
 }
 
-function sight(log: DeliveryLog, position: number, index: MessageIndex): Sighting {
+function witnessEventAt(log: DeliveryLog, position: number, index: MessageIndex): Sighting {
   const message = index.nameOf(log.messages[position]!);
   return { process: log.process, position, message };
 }

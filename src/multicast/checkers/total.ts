@@ -14,8 +14,8 @@ import { holds, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 
 /** Takes O(D) time, or O(N·D) after a violation, for N processes and D deliveries. */
 export function checkTotal(index: MessageIndex): Verdict {
-  const doubtful = tooFewLogs("total", index.run, index.logs, "log");
-  if (doubtful !== null) return doubtful;
+  const tooFewVerdict = tooFewLogs("total", index.run, index.logs, "log");
+  if (tooFewVerdict !== null) return tooFewVerdict;
   const cycle = findCycle(index);
   if (cycle === null) return holds("total");
   return findOppositePair(index) ?? cycle;
@@ -33,36 +33,39 @@ export function checkTotal(index: MessageIndex): Verdict {
  * each process in it at most once.
  */
 function findCycle(index: MessageIndex): Verdict | null {
-  const heads = merge(index);
+  const heads = mergeLogs(index);
   const start = index.logs.findIndex((log, i) => heads[i]! < log.firsts.length);
   if (start < 0) return null;
-  return describe(followCycle(index, heads, start), index);
+  return describeCycle(followCycle(index, heads, start), index);
 }
 
-/** Takes messages while one heads every log that contains it; returns each log's position. */
-function merge(index: MessageIndex): Uint32Array {
+/**
+ * Consumes each message that is at the head of every log that contains it. Returns the position
+ * reached in each log.
+ */
+function mergeLogs(index: MessageIndex): Uint32Array {
   const { logs, size } = index;
   const heads = new Uint32Array(logs.length);
-  const containing = index.countDeliveries(logs); // The number of logs that contain each message.
-  const heading = new Uint32Array(size); // The number of logs that each message heads.
-  const firstHeaded = new Int32Array(size).fill(-1); // A linked list of the logs that it heads.
-  const nextHeaded = new Int32Array(logs.length).fill(-1);
-  const ready: number[] = [];
+  const containingCounts = index.countDeliveries(logs); // The number of logs that contain each message.
+  const headCounts = new Uint32Array(size); // The number of logs with each message at their head.
+  const firstLogByHead = new Int32Array(size).fill(-1); // With the next array, a linked list of those logs.
+  const nextLogWithSameHead = new Int32Array(logs.length).fill(-1);
+  const readyMessages: number[] = [];
   const exposeHead = (log: number) => {
     const { firsts } = logs[log]!;
     const head = heads[log]!;
     if (head === firsts.length) return; // The log is consumed.
     const m = firsts[head]!;
-    nextHeaded[log] = firstHeaded[m]!;
-    firstHeaded[m] = log;
-    heading[m]!++;
-    if (heading[m] === containing[m]) ready.push(m);
+    nextLogWithSameHead[log] = firstLogByHead[m]!;
+    firstLogByHead[m] = log;
+    headCounts[m]!++;
+    if (headCounts[m] === containingCounts[m]) readyMessages.push(m);
   };
   logs.forEach((_, log) => exposeHead(log));
-  for (let m = ready.pop(); m !== undefined; m = ready.pop()) {
-    let log = firstHeaded[m]!;
+  for (let m = readyMessages.pop(); m !== undefined; m = readyMessages.pop()) {
+    let log = firstLogByHead[m]!;
     while (log >= 0) {
-      const next = nextHeaded[log]!;
+      const next = nextLogWithSameHead[log]!;
       heads[log]!++;
       exposeHead(log);
       log = next;
@@ -72,41 +75,41 @@ function merge(index: MessageIndex): Uint32Array {
 }
 
 /** In `log`, message `before` precedes message `after`. */
-interface Step {
+interface CycleEdge {
   log: DeliveryLog;
   before: number;
   after: number;
 }
 
-function followCycle({ logs, size }: MessageIndex, heads: Uint32Array, start: number): Step[] {
-  const behindHeadOf = new Int32Array(size).fill(-1);
+function followCycle({ logs, size }: MessageIndex, heads: Uint32Array, start: number): CycleEdge[] {
+  const blockingLog = new Int32Array(size).fill(-1);
   for (const [log, { firsts }] of logs.entries()) {
-    for (let i = heads[log]! + 1; i < firsts.length; i++) behindHeadOf[firsts[i]!] = log;
+    for (let i = heads[log]! + 1; i < firsts.length; i++) blockingLog[firsts[i]!] = log;
   }
-  const steps: Step[] = [];
-  const stepTo = new Map<number, number>();
+  const edges: CycleEdge[] = [];
+  const edgeIndexByMessage = new Map<number, number>();
   let after = logs[start]!.firsts[heads[start]!]!;
-  while (!stepTo.has(after)) {
-    stepTo.set(after, steps.length);
-    const holder = behindHeadOf[after]!;
-    const log = logs[holder]!;
-    const before = log.firsts[heads[holder]!]!;
-    steps.push({ log, before, after });
+  while (!edgeIndexByMessage.has(after)) {
+    edgeIndexByMessage.set(after, edges.length);
+    const logIndex = blockingLog[after]!;
+    const log = logs[logIndex]!;
+    const before = log.firsts[heads[logIndex]!]!;
+    edges.push({ log, before, after });
     after = before;
   }
-  // The steps lead back in time. Reverse them, so that each starts where the previous one ends.
-  return steps.slice(stepTo.get(after)!).reverse();
+  // The edges lead back in time. Reverse them, so that each starts where the previous one ends.
+  return edges.slice(edgeIndexByMessage.get(after)!).reverse();
 }
 
-function describe(steps: readonly Step[], index: MessageIndex): Verdict {
-  const sentence = steps.map(({ log, before, after }) =>
+function describeCycle(edges: readonly CycleEdge[], index: MessageIndex): Verdict {
+  const sentence = edges.map(({ log, before, after }) =>
     `process ${log.process} delivered ${index.nameOf(before)} before ${index.nameOf(after)}`
   ).join(", ");
-  const sightings = steps.flatMap(({ log, before, after }) => [
+  const witnessEvents = edges.flatMap(({ log, before, after }) => [
     index.sight(log, before),
     index.sight(log, after),
   ]);
-  return violated("total", sentence, sightings);
+  return violated("total", sentence, witnessEvents);
 }
 
 /**
@@ -131,12 +134,12 @@ function comparePair(
   positions: Int32Array,
   index: MessageIndex,
 ): Verdict | null {
-  let last = -1;
+  let lastPosition = -1;
   let lastMessage = -1;
   for (const m of log.firsts) {
     const position = positions[m]!;
     if (position < 0) continue;
-    if (position < last) {
+    if (position < lastPosition) {
       return violated(
         "total",
         `process ${log.process} delivered ${index.nameOf(lastMessage)} before ` +
@@ -149,7 +152,7 @@ function comparePair(
         ],
       );
     }
-    last = position;
+    lastPosition = position;
     lastMessage = m;
   }
   return null;

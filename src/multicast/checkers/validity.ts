@@ -14,7 +14,7 @@ import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts"
 /** Takes O(D) time for D deliveries. */
 export function checkValidity(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("validity", "there is no log");
-  let doubt: string | null = null;
+  let inconclusiveReason: string | null = null;
   for (const log of index.logs) {
     if (log.gone) continue;
     const m = findUndelivered(log, index);
@@ -29,9 +29,10 @@ export function checkValidity(index: MessageIndex): Verdict {
         ],
       );
     }
-    doubt ??= `process ${log.process} didn't finish, and hasn't delivered its ${message}`;
+    inconclusiveReason ??=
+      `process ${log.process} didn't finish, and hasn't delivered its ${message}`;
   }
-  return holdsUnless("validity", doubt ?? findDoubt(index));
+  return holdsUnless("validity", inconclusiveReason ?? findInconclusiveReason(index));
 }
 
 /** Returns the first message that a process multicast and didn't deliver, or -1. */
@@ -43,11 +44,13 @@ function findUndelivered(log: DeliveryLog, index: MessageIndex): number {
   return -1;
 }
 
-function findDoubt(index: MessageIndex): string | null {
-  const isOpen = (m: number) => !index.isGone(index.senderOf(m));
-  if (!index.hasMulticasts && index.logs.some(({ firsts }) => firsts.some(isOpen))) {
+function findInconclusiveReason(index: MessageIndex): string | null {
+  const needsProof = (m: number) => !index.isGone(index.senderOf(m));
+  if (!index.hasMulticasts && index.logs.some(({ firsts }) => firsts.some(needsProof))) {
     return "no log records a multicast";
   }
-  const missing = index.withoutJournal();
-  return missing === undefined ? null : `there are no events of process ${missing}`;
+  const processWithoutLog = index.withoutJournal();
+  return processWithoutLog === undefined
+    ? null
+    : `there are no events of process ${processWithoutLog}`;
 }

@@ -74,14 +74,14 @@ export function inconclusive(property: Property, reason: string): Verdict {
 export function violated(
   property: Property,
   sentence: string,
-  sightings: readonly Sighting[],
+  witnessEvents: readonly Sighting[],
 ): Verdict {
   const witness: Witness = {
     property,
     sentence,
-    processes: sightings.map(({ process }) => process),
-    positions: sightings.map(({ position }) => position),
-    messages: sightings.map(({ message }) => message),
+    processes: witnessEvents.map(({ process }) => process),
+    positions: witnessEvents.map(({ position }) => position),
+    messages: witnessEvents.map(({ message }) => message),
   };
   return { property, outcome: "violated", witness, reason: null };
 }
@@ -110,9 +110,9 @@ export function tooFewLogs(
   return inconclusive(property, `there ${length === 0 ? "is no" : "is only one"} ${noun}`);
 }
 
-/** Returns `holds`, or `inconclusive` if there is a reason for doubt. */
-export function holdsUnless(property: Property, doubt: string | null): Verdict {
-  return doubt === null ? holds(property) : inconclusive(property, doubt);
+/** Returns `holds`, or `inconclusive` if a reason is given. */
+export function holdsUnless(property: Property, inconclusiveReason: string | null): Verdict {
+  return inconclusiveReason === null ? holds(property) : inconclusive(property, inconclusiveReason);
 }
 
 /** Returns an inconclusive verdict for every property. */
@@ -123,21 +123,21 @@ export function allInconclusive(reason: string): Readonly<Record<Property, Verdi
 }
 
 /**
- * Turns `holds` into `inconclusive` if part of the run is unseen, since that part could violate any
- * property.
+ * Turns `holds` into `inconclusive` if part of the run wasn't observed, since that part could
+ * violate any property.
  *
- * @param unseen The reason, in a sentence without a full stop; null if everything was seen.
+ * @param unobservedReason A sentence without a full stop; null if the whole run was observed.
  */
 export function exceptUnseen(
   verdicts: Readonly<Record<Property, Verdict>>,
-  unseen: string | null,
+  unobservedReason: string | null,
 ): Readonly<Record<Property, Verdict>> {
-  if (unseen === null) return verdicts;
+  if (unobservedReason === null) return verdicts;
   return Object.fromEntries(
     PROPERTIES.map((property) => {
       const verdict = verdicts[property];
-      const isOpen = verdict.outcome === "holds";
-      return [property, isOpen ? inconclusive(property, unseen) : verdict];
+      const wouldHold = verdict.outcome === "holds";
+      return [property, wouldHold ? inconclusive(property, unobservedReason) : verdict];
     }),
   ) as Record<Property, Verdict>;
 }

@@ -25,8 +25,8 @@ export function checkViews(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("views", "there is no log");
   const { views } = index;
   if (views === null) return holds("views");
-  return findNonMember(views) ?? findNonMonotonic(index) ?? findSplit(views) ??
-    findMinority(views) ??
+  return findNonMember(views) ?? findNonMonotonic(index) ?? findConflictingViews(views) ??
+    findMinorityView(views) ??
     checkVirtualSynchrony(index, views) ?? holds("views");
 }
 
@@ -35,9 +35,13 @@ function findNonMember({ all }: GroupViews): Verdict | null {
   for (const { number, records } of all) {
     for (const [process, { members }] of records) {
       if (members.includes(process)) continue;
-      return violatedBy("views", `process ${process} began view ${number} and isn't in it`, [
-        process,
-      ]);
+      return violatedBy(
+        "views",
+        `process ${process} installed view ${number} without being a member of it`,
+        [
+          process,
+        ],
+      );
     }
   }
   return null;
@@ -47,10 +51,11 @@ function findNonMember({ all }: GroupViews): Verdict | null {
 function findNonMonotonic({ run }: MessageIndex): Verdict | null {
   for (const [process, { views }] of run.journals) {
     for (let i = 1; i < views.length; i++) {
-      const last = views[i - 1]!.number;
-      const next = views[i]!.number;
-      if (next > last) continue;
-      const sentence = `process ${process} began view ${next} after view ${last}`;
+      const previousNumber = views[i - 1]!.number;
+      const nextNumber = views[i]!.number;
+      if (nextNumber > previousNumber) continue;
+      const sentence =
+        `process ${process} installed view ${nextNumber} after view ${previousNumber}`;
       return violatedBy("views", sentence, [process]);
     }
   }
@@ -58,15 +63,17 @@ function findNonMonotonic({ run }: MessageIndex): Verdict | null {
 }
 
 /** Finds two different views with the same number. */
-function findSplit({ all }: GroupViews): Verdict | null {
+function findConflictingViews({ all }: GroupViews): Verdict | null {
   for (const { number, members, records } of all) {
     const [first] = records.keys();
     for (const [process, record] of records) {
-      const others = record.members.toSorted((a, b) => a - b);
-      if (others.join() === members.join()) continue;
+      const recordedMembers = record.members.toSorted((a, b) => a - b);
+      if (recordedMembers.join() === members.join()) continue;
       const sentence =
-        `process ${first} was in view ${number} with the members ${list(members)}, ` +
-        `process ${process} in another view ${number} with the members ${list(others)}`;
+        `process ${first} was in view ${number} with the members ${formatProcesses(members)}, ` +
+        `process ${process} in another view ${number} with the members ${
+          formatProcesses(recordedMembers)
+        }`;
       return violatedBy("views", sentence, [first!, process]);
     }
   }
@@ -74,17 +81,18 @@ function findSplit({ all }: GroupViews): Verdict | null {
 }
 
 /** Finds a view that only a minority of the previous view continued to. */
-function findMinority(views: GroupViews): Verdict | null {
+function findMinorityView(views: GroupViews): Verdict | null {
   for (const view of views.all) {
-    const before = views.find(view.number - 1);
-    if (before === undefined) continue;
-    const size = before.members.length;
+    const previousView = views.find(view.number - 1);
+    if (previousView === undefined) continue;
+    const size = previousView.members.length;
     const members = new Set(view.members);
-    const staying = before.members.filter((p) => members.has(p) && !view.left.has(p));
+    const staying = previousView.members.filter((p) => members.has(p) && !view.left.has(p));
     if (2 * staying.length > size || !areDeparturesKnown(view, staying)) continue;
-    const silent = before.members.filter((p) => view.left.get(p) === "silent");
-    if (size === 2 && staying.length === 1 && silent.length === 0) continue;
-    const sentence = `only ${staying.length} of the ${size} members of view ${before.number} ` +
+    const timedOutMembers = previousView.members.filter((p) => view.left.get(p) === "silent");
+    if (size === 2 && staying.length === 1 && timedOutMembers.length === 0) continue;
+    const sentence =
+      `only ${staying.length} of the ${size} members of view ${previousView.number} ` +
       `followed to view ${view.number}: process ${staying.join(", process ")}`;
     return violatedBy("views", sentence, staying);
   }
@@ -97,9 +105,9 @@ function findMinority(views: GroupViews): Verdict | null {
  */
 function areDeparturesKnown({ records, left }: GroupView, staying: readonly ProcessId[]): boolean {
   return staying.length > 0 && staying.every((p) => records.has(p)) &&
-    left.values().every((why) => why !== "left");
+    left.values().every((reason) => reason !== "left");
 }
 
-function list(processes: readonly ProcessId[]): string {
+function formatProcesses(processes: readonly ProcessId[]): string {
   return processes.join(", ");
 }

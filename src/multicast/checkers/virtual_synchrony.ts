@@ -32,114 +32,131 @@ interface ViewDeliveries {
 
 class SynchronyChecker {
   readonly #index: MessageIndex;
-  readonly #parts: readonly ViewDeliveries[];
+  readonly #viewDeliveries: readonly ViewDeliveries[];
   /** The reference deliveries of each view, by view number. */
   readonly #references = new Map<number, ViewDeliveries>();
   /** The number of each message's view; 0 if no reference process delivered the message. */
-  readonly #viewOf: Uint32Array;
+  readonly #viewNumbers: Uint32Array;
 
   constructor(index: MessageIndex, views: GroupViews) {
     this.#index = index;
-    this.#viewOf = new Uint32Array(index.size);
+    this.#viewNumbers = new Uint32Array(index.size);
     const logs = index.logs.filter((log) => !log.damaged);
-    this.#parts = logs.flatMap((log) => splitByView(index, log, views.spansOf(log.process)));
-    for (const part of this.#parts) {
-      const { number, continuesToNext } = part.stay;
+    this.#viewDeliveries = logs.flatMap((log) =>
+      splitByView(index, log, views.spansOf(log.process))
+    );
+    for (const deliveries of this.#viewDeliveries) {
+      const { number, continuesToNext } = deliveries.stay;
       const other = this.#references.get(number);
       // Prefer a process that was never excluded.
       const isBetter = other === undefined ||
-        (other.nonUniform.size > 0 && part.nonUniform.size === 0);
-      if (continuesToNext && isBetter) this.#references.set(number, part);
+        (other.nonUniform.size > 0 && deliveries.nonUniform.size === 0);
+      if (continuesToNext && isBetter) this.#references.set(number, deliveries);
     }
   }
 
   find(): Verdict | null {
-    return this.#findRepeated() ?? this.#findFirst((part) => this.#findDifferent(part)) ??
-      this.#findFirst((part) => this.#findWrongState(part)) ??
-      this.#findFirst((part) => this.#findDivergedPrefix(part));
+    return this.#findMessageInTwoViews() ??
+      this.#findFirst((deliveries) => this.#findDifferentDeliveries(deliveries)) ??
+      this.#findFirst((deliveries) => this.#findWrongState(deliveries)) ??
+      this.#findFirst((deliveries) => this.#findDivergedPrefix(deliveries));
   }
 
-  #findFirst(check: (part: ViewDeliveries) => Verdict | null): Verdict | null {
-    for (const part of this.#parts) {
-      const verdict = check(part);
+  #findFirst(check: (deliveries: ViewDeliveries) => Verdict | null): Verdict | null {
+    for (const deliveries of this.#viewDeliveries) {
+      const verdict = check(deliveries);
       if (verdict !== null) return verdict;
     }
     return null;
   }
 
-  /** Fills in `#viewOf`, and finds a message that belongs to two views. */
-  #findRepeated(): Verdict | null {
+  /** Fills in `#viewNumbers`, and finds a message that belongs to two views. */
+  #findMessageInTwoViews(): Verdict | null {
     const references = [...this.#references].sort(([a], [b]) => a - b);
     for (const [number, reference] of references) {
       for (const m of reference.messages) {
-        const other = this.#viewOf[m]!;
-        if (other !== 0) return this.#describeRepeated(this.#references.get(other)!, reference, m);
-        this.#viewOf[m] = number;
+        const other = this.#viewNumbers[m]!;
+        if (other !== 0) {
+          return this.#describeMessageInTwoViews(this.#references.get(other)!, reference, m);
+        }
+        this.#viewNumbers[m] = number;
       }
     }
     return null;
   }
 
-  #describeRepeated(one: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
-    const sentence = `process ${one.log.process} delivered ${this.#index.nameOf(m)} in view ` +
-      `${one.stay.number}, but process ${other.log.process} only in view ${other.stay.number}`;
-    return this.#violated(one, other, m, sentence);
+  #describeMessageInTwoViews(first: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
+    const sentence = `process ${first.log.process} delivered ${this.#index.nameOf(m)} in view ` +
+      `${first.stay.number}, but process ${other.log.process} only in view ${other.stay.number}`;
+    return this.#violated(first, other, m, sentence);
   }
 
   /** Compares a survivor of a view with the reference. */
-  #findDifferent(part: ViewDeliveries): Verdict | null {
-    const { messages, stay: { number, continuesToNext } } = part;
+  #findDifferentDeliveries(deliveries: ViewDeliveries): Verdict | null {
+    const { messages, stay: { number, continuesToNext } } = deliveries;
     const reference = this.#references.get(number);
-    if (!continuesToNext || reference === undefined || reference === part) return null;
-    const extra = messages.find((m) => this.#viewOf[m] !== number && !reference.nonUniform.has(m));
-    if (extra !== undefined) return this.#describe(part, reference, extra);
+    if (!continuesToNext || reference === undefined || reference === deliveries) return null;
+    const extraMessage = messages.find((m) =>
+      this.#viewNumbers[m] !== number && !reference.nonUniform.has(m)
+    );
+    if (extraMessage !== undefined) {
+      return this.#describeDifference(deliveries, reference, extraMessage);
+    }
     if (reference.messages.length === messages.length) return null;
     const delivered = new Set(messages);
-    const missing = reference.messages.find((m) => !delivered.has(m) && !part.nonUniform.has(m));
-    return missing === undefined ? null : this.#describe(reference, part, missing);
+    const missingMessage = reference.messages.find((m) =>
+      !delivered.has(m) && !deliveries.nonUniform.has(m)
+    );
+    return missingMessage === undefined
+      ? null
+      : this.#describeDifference(reference, deliveries, missingMessage);
   }
 
-  /** Describes a message that `one` delivered in its view and `other` didn't. */
-  #describe(one: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
-    const { number } = one.stay;
+  /** Describes a message that `first` delivered in its view and `other` didn't. */
+  #describeDifference(first: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
+    const { number } = first.stay;
     return this.#violated(
-      one,
+      first,
       other,
       m,
-      `process ${one.log.process} delivered ${this.#index.nameOf(m)} in view ${number}, but ` +
+      `process ${first.log.process} delivered ${this.#index.nameOf(m)} in view ${number}, but ` +
         `process ${other.log.process} didn't, and both continued to view ${number + 1}`,
     );
   }
 
   /** Checks the state that a process received when it joined or rejoined. */
-  #findWrongState(part: ViewDeliveries): Verdict | null {
-    const { log, stay: { number, from, continuesPrevious }, nonUniform } = part;
+  #findWrongState(deliveries: ViewDeliveries): Verdict | null {
+    const { log, stay: { number, from, continuesPrevious }, nonUniform: nonUniformMessages } =
+      deliveries;
     if (continuesPrevious) return null;
-    const earlier: ViewDeliveries[] = [];
+    const earlierReferences: ViewDeliveries[] = [];
     for (let n = 1; n < number; n++) {
       const reference = this.#references.get(n);
       if (reference === undefined) return null; // No reference to compare with.
-      earlier.push(reference);
+      earlierReferences.push(reference);
     }
     const restored = this.#index.firstsBetween(log, 0, from);
     const positions = this.#index.positionsIn(log);
     const isRestored = (m: number) => positions[m]! >= 0 && positions[m]! < restored.length;
-    const last = earlier.at(-1);
+    const lastReference = earlierReferences.at(-1);
     for (const m of restored) {
-      const view = this.#viewOf[m]!;
-      if ((view > 0 && view < number) || nonUniform.has(m) || last === undefined) continue;
-      if (earlier.some((reference) => reference.nonUniform.has(m))) continue;
-      const sentence = `process ${log.process} had ${this.#index.nameOf(m)} when it began view ` +
-        `${number}, but process ${last.log.process} hadn't delivered it by then`;
-      return this.#violated(part, last, m, sentence);
+      const view = this.#viewNumbers[m]!;
+      if ((view > 0 && view < number) || nonUniformMessages.has(m) || lastReference === undefined) {
+        continue;
+      }
+      if (earlierReferences.some((reference) => reference.nonUniform.has(m))) continue;
+      const sentence =
+        `process ${log.process} had ${this.#index.nameOf(m)} when it installed view ` +
+        `${number}, but process ${lastReference.log.process} hadn't delivered it by then`;
+      return this.#violated(deliveries, lastReference, m, sentence);
     }
-    for (const reference of earlier) {
+    for (const reference of earlierReferences) {
       const m = reference.messages.find((m) => !isRestored(m));
       if (m === undefined) continue;
-      const sentence = `process ${log.process} began view ${number} without ` +
+      const sentence = `process ${log.process} installed view ${number} without ` +
         `${this.#index.nameOf(m)}, which process ${reference.log.process} had delivered in view ` +
         `${reference.stay.number}`;
-      return this.#violated(part, reference, m, sentence);
+      return this.#violated(deliveries, reference, m, sentence);
     }
     return null;
   }
@@ -147,40 +164,42 @@ class SynchronyChecker {
   /**
    * In a uniform order, checks that an excluded process delivered a prefix of the view's messages.
    */
-  #findDivergedPrefix({ log, stay, messages }: ViewDeliveries): Verdict | null {
-    const reference = this.#references.get(stay.number);
-    if (!stay.isLeftBehind || reference === undefined || !this.#index.isUniform) return null;
+  #findDivergedPrefix({ log, stay: span, messages }: ViewDeliveries): Verdict | null {
+    const reference = this.#references.get(span.number);
+    if (!span.isLeftBehind || reference === undefined || !this.#index.isUniform) return null;
     const position = messages.findIndex((m, i) => m !== reference.messages[i]);
     if (position === -1) return null;
     const m = messages[position]!;
     const expected = reference.messages[position];
-    const instead = expected === undefined ? "nothing more" : this.#index.nameOf(expected);
-    const sentence = `process ${log.process}, which was left behind in view ${stay.number}, ` +
+    const expectedText = expected === undefined ? "nothing more" : this.#index.nameOf(expected);
+    const sentence = `process ${log.process}, which was left behind in view ${span.number}, ` +
       `delivered ${
         this.#index.nameOf(m)
-      } where process ${reference.log.process} delivered ${instead}`;
+      } where process ${reference.log.process} delivered ${expectedText}`;
     return this.#violated({ log }, reference, m, sentence);
   }
 
   #violated(
-    { log: one }: Pick<ViewDeliveries, "log">,
+    { log: first }: Pick<ViewDeliveries, "log">,
     { log: other }: Pick<ViewDeliveries, "log">,
     m: number,
     sentence: string,
   ): Verdict {
-    return violated("views", sentence, [this.#index.sight(one, m), this.#index.sight(other, m)]);
+    return violated("views", sentence, [this.#index.sight(first, m), this.#index.sight(other, m)]);
   }
 }
 
 function splitByView(
   index: MessageIndex,
   log: DeliveryLog,
-  stays: readonly ViewSpan[],
+  spans: readonly ViewSpan[],
 ): ViewDeliveries[] {
-  const nonUniform = new Set<number>();
-  return stays.map((stay) => {
-    const messages = index.firstsBetween(log, stay.from, stay.to);
-    if (stay.isLeftBehind && !index.isUniform) { for (const m of messages) nonUniform.add(m); }
-    return { log, stay, messages, nonUniform };
+  const nonUniformMessages = new Set<number>();
+  return spans.map((span) => {
+    const messages = index.firstsBetween(log, span.from, span.to);
+    if (span.isLeftBehind && !index.isUniform) {
+      for (const m of messages) nonUniformMessages.add(m);
+    }
+    return { log, stay: span, messages, nonUniform: nonUniformMessages };
   });
 }

@@ -17,7 +17,7 @@ import type { LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts"
 import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
 
-/** The order to check if nothing names one. */
+/** The order to check if neither the user nor the logs specify one. */
 const DEFAULT_ORDER = "lamport";
 
 /**
@@ -34,35 +34,35 @@ export const MAX_VIEWS = 10_000;
  */
 export function assembleRun(
   folder: LogFolder,
-  own: RunLogs,
+  runLogs: RunLogs,
   runFile: LogFolder["facts"],
 ): Omit<LoggedRun, "ignored"> {
-  refuseDuplicateLogs(own.logs);
-  refuseTooManyViews(own.logs, folder.directory);
-  const { mark, logs } = own;
+  checkNoDuplicateLogs(runLogs.logs);
+  checkViewLimit(runLogs.logs, folder.directory);
+  const { mark: marker, logs } = runLogs;
   const problems: Problem[] = [];
-  const { group, facts } = readGroup(folder.keys, logs, mark?.peers ?? null, runFile, problems);
+  const { group, facts } = readGroup(folder.keys, logs, marker?.peers ?? null, runFile, problems);
   if (runFile !== null && facts.processes > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   const { metadata, latencyOf } = facts;
   const { processes, names: logNames } = group;
   const notes = readRunNotes(metadata, processes);
-  const read = readLogs(folder.keys, own, group, facts);
-  const { journals, damaged, cut } = read;
+  const contents = readLogs(folder.keys, runLogs, group, facts);
+  const { journals, damaged, cut } = contents;
   // An unreadable `run.json` might have recorded an unfinished process or a corrupted payload.
-  const unreadFacts = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
-  const unseen = unreadFacts ?? read.unseen ??
+  const runFileProblem = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
+  const unseen = runFileProblem ?? contents.unseen ??
     (notes.version === null ? findNoDelivery(journals) : null);
-  const incomplete = unreadFacts === null
-    ? findIncomplete(processes, read, facts, runFile === null && mark === null)
+  const incomplete = runFileProblem === null
+    ? findIncomplete(processes, contents, facts, runFile === null && marker === null)
     : new Set(Array(processes).keys());
   // If no messages were meant to be multicast, none are missing.
-  const isEmptyByDesign = notes.messagesPerPeer === 0 || (mark !== null && incomplete.size === 0);
-  const uncheckable = own.doubt ??
-    (isEmptyByDesign ? null : findUncheckable(folder, mark, journals));
+  const isEmptyByDesign = notes.messagesPerPeer === 0 || (marker !== null && incomplete.size === 0);
+  const uncheckable = runLogs.doubt ??
+    (isEmptyByDesign ? null : findUncheckableReason(folder, marker, journals));
   // If nothing can be checked, the reason already names the skipped events.
-  const skipped = uncheckable === null ? read.skipped : [];
+  const skipped = uncheckable === null ? contents.skipped : [];
   return {
-    order: mark?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
+    order: marker?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
     number: null,
     directory: folder.directory,
     run: {
@@ -79,13 +79,13 @@ export function assembleRun(
     latencyOf,
     metadata,
     notes: { ...notes, names: processNames(group, logs, notes.names) },
-    problems: [...problems, ...read.missing, ...skipped],
+    problems: [...problems, ...contents.missing, ...skipped],
     unreadable: 0,
   };
 }
 
 /** The contents of a run's logs, and their gaps. */
-interface ReadLogs {
+interface LogContents {
   readonly journals: Map<ProcessId, Journal>;
   /** The processes that didn't finish, according to their own logs. */
   readonly unfinished: Set<ProcessId>;
@@ -100,12 +100,12 @@ interface ReadLogs {
 }
 
 function readLogs(
-  keys: ProcessKeys,
-  { mark, logs, strays }: RunLogs,
+  numbering: ProcessKeys,
+  { mark: marker, logs, strays }: RunLogs,
   group: GroupNumbers,
   facts: RunFacts,
-): ReadLogs {
-  const read: ReadLogs = {
+): LogContents {
+  const contents: LogContents = {
     journals: new Map(),
     unfinished: new Set(),
     damaged: new Set(),
@@ -114,62 +114,74 @@ function readLogs(
     skipped: [],
     unseen: null,
   };
-  const hasMulticasts = logs.some(({ journal }) => has(journal, MULTICAST));
+  const hasMulticasts = logs.some(({ journal }) => hasEventKind(journal, MULTICAST));
   for (const { log: { file, others }, owner, journal, hasHoles, isComplete } of logs) {
     const process = group.numbers.get(owner)!;
-    const written = facts.events?.[process] ?? null;
-    if (mark !== null && isComplete !== true) read.unfinished.add(process);
-    if (mark !== null && isComplete === null) read.cut.add(process);
-    if (hasHoles) read.damaged.add(process);
-    if (journal.length < (written ?? 0)) {
-      read.damaged.add(process);
-      const reason = `Events are missing: the log has ${journal.length} of ${written}`;
-      read.missing.push({ file, line: 0, reason });
+    const writtenCount = facts.events?.[process] ?? null;
+    if (marker !== null && isComplete !== true) contents.unfinished.add(process);
+    if (marker !== null && isComplete === null) contents.cut.add(process);
+    if (hasHoles) contents.damaged.add(process);
+    if (journal.length < (writtenCount ?? 0)) {
+      contents.damaged.add(process);
+      const reason = `Events are missing: the log has ${journal.length} of ${writtenCount}`;
+      contents.missing.push({ file, line: 0, reason });
     }
-    const known = { multicasts: has(journal, MULTICAST), deliveries: has(journal, DELIVER) };
-    if (mayHideMessages(others, known, hasMulticasts)) {
-      read.damaged.add(process);
-      read.unseen ??= `${file} has events of unknown kinds`;
+    const knownEvents = {
+      multicasts: hasEventKind(journal, MULTICAST),
+      deliveries: hasEventKind(journal, DELIVER),
+    };
+    if (mayHideMessages(others, knownEvents, hasMulticasts)) {
+      contents.damaged.add(process);
+      contents.unseen ??= `${file} has events of unknown kinds`;
       const reason = `Events called ${listKinds(others)} are skipped: ${SUPPORTED_KINDS}`;
-      read.skipped.push({ file, line: 0, reason });
+      contents.skipped.push({ file, line: 0, reason });
     }
-    // An empty log proves that nothing happened only if `run.json` or a run mark confirms it.
-    const isUnconfirmed = journal.length === 0 && mark === null && (written !== 0 || hasHoles);
-    if (!isUnconfirmed) read.journals.set(process, renumbered(journal, process, keys, group));
+    // An empty log proves that nothing happened only if `run.json` or a run marker confirms it.
+    const isUnconfirmed = journal.length === 0 && marker === null &&
+      (writtenCount !== 0 || hasHoles);
+    if (!isUnconfirmed) {
+      contents.journals.set(process, renumberJournal(journal, process, numbering, group));
+    }
   }
   for (const { file, unreadable } of strays) {
     if (unreadable === 0) {
-      read.skipped.push({ file, line: 0, reason: "No event says which process wrote this log" });
+      contents.skipped.push({
+        file,
+        line: 0,
+        reason: "No event says which process wrote this log",
+      });
     }
-    read.unseen ??= `${file} has no events`;
+    contents.unseen ??= `${file} has no events`;
   }
-  return read;
+  return contents;
 }
 
 /**
  * Returns the processes whose logs may be missing events.
  *
- * @param hasNoEndInfo Whether neither `run.json` nor run marks record which processes finished.
+ * @param hasNoEndInfo Whether neither `run.json` nor run markers record which processes finished.
  */
 function findIncomplete(
   processes: number,
-  { journals, unfinished, damaged }: ReadLogs,
+  { journals, unfinished, damaged }: LogContents,
   facts: RunFacts,
   hasNoEndInfo: boolean,
 ): Set<ProcessId> {
-  const all = Array.from({ length: processes }, (_, process) => process);
-  const lost = all.filter((process) => !journals.has(process));
+  const allProcesses = Array.from({ length: processes }, (_, process) => process);
+  const processesWithoutLog = allProcesses.filter((process) => !journals.has(process));
   // Processes that were waiting for a missing one may have been stopped.
-  if (hasNoEndInfo && lost.some((process) => !damaged.has(process))) return new Set(all);
-  return new Set([...facts.incomplete, ...unfinished, ...damaged, ...lost]);
+  if (hasNoEndInfo && processesWithoutLog.some((process) => !damaged.has(process))) {
+    return new Set(allProcesses);
+  }
+  return new Set([...facts.incomplete, ...unfinished, ...damaged, ...processesWithoutLog]);
 }
 
 /** Returns the order that `run.json` names. */
 function recordedOrder({ order }: RunFacts["metadata"]): string | undefined {
-  return ORDERS.find((known) => known === order);
+  return ORDERS.find((candidate) => candidate === order);
 }
 
-function refuseTooManyViews(logs: readonly ProcessLog[], directory: string): void {
+function checkViewLimit(logs: readonly ProcessLog[], directory: string): void {
   const numbers = new Set(logs.flatMap(({ journal }) => journal.views.map(({ number }) => number)));
   if (numbers.size <= MAX_VIEWS) return;
   throw new Error(
@@ -179,7 +191,7 @@ function refuseTooManyViews(logs: readonly ProcessLog[], directory: string): voi
   );
 }
 
-function refuseDuplicateLogs(logs: readonly ProcessLog[]): void {
+function checkNoDuplicateLogs(logs: readonly ProcessLog[]): void {
   const files = new Map<ProcessKey, string>();
   for (const { log: { file }, owner } of logs) {
     const other = files.get(owner);
@@ -198,7 +210,7 @@ function refuseDuplicateLogs(logs: readonly ProcessLog[]): void {
  * invalid.
  */
 function readGroup(
-  keys: ProcessKeys,
+  numbering: ProcessKeys,
   logs: readonly ProcessLog[],
   peers: number | null,
   runFile: LogFolder["facts"],
@@ -207,24 +219,24 @@ function readGroup(
   const owners = new Set(logs.map(({ owner }) => owner));
   const mentioned = new Set(owners);
   for (const { journal } of logs) {
-    for (const number of mentionedProcesses(journal)) mentioned.add(keys.keyOf(number));
+    for (const number of mentionedProcesses(journal)) mentioned.add(numbering.keyOf(number));
   }
   if (mentioned.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
-  const marked = peers === null
+  const groupFromMarker = peers === null
     ? null
     : numberProcesses(owners, mentioned, { processes: peers, names: [] });
-  const shown = marked ?? numberProcesses(owners, mentioned)!;
-  const absent = {
-    processes: shown.processes,
+  const groupFromLogs = groupFromMarker ?? numberProcesses(owners, mentioned)!;
+  const defaultFacts = {
+    processes: groupFromLogs.processes,
     incomplete: new Set<ProcessId>(),
     latencyOf: "own-delivery",
     metadata: {},
   } as const;
-  if (runFile === null) return { group: shown, facts: absent };
+  if (runFile === null) return { group: groupFromLogs, facts: defaultFacts };
   const { file, text } = runFile;
   try {
     if (text instanceof Error) throw text;
-    const facts = parseRunFacts(text, absent);
+    const facts = parseRunFacts(text, defaultFacts);
     const { processes } = facts;
     const { names } = readRunNotes(facts.metadata, processes);
     const group = numberProcesses(owners, mentioned, { processes, names });
@@ -233,7 +245,7 @@ function readGroup(
     throw new RangeError(`"processes" is ${processes}, but process ${outsider} has a log`);
   } catch (error) {
     problems.push({ file, line: 1, reason: (error as Error).message });
-    return { group: shown, facts: absent };
+    return { group: groupFromLogs, facts: defaultFacts };
   }
 }
 
@@ -243,51 +255,54 @@ function readGroup(
  */
 export function mentionedProcesses(journal: Journal): ReadonlySet<number> {
   const { kind, sender } = journal.columns();
-  const others = new Set<number>();
-  for (let i = 0; i < kind.length; i++) if (kind[i] !== MULTICAST) others.add(sender[i]!);
+  const processes = new Set<number>();
+  for (let i = 0; i < kind.length; i++) if (kind[i] !== MULTICAST) processes.add(sender[i]!);
   for (const { members, left } of journal.views) {
-    for (const process of [...members, ...left.map(({ process }) => process)]) others.add(process);
+    for (const process of [...members, ...left.map(({ process }) => process)]) {
+      processes.add(process);
+    }
   }
-  return others;
+  return processes;
 }
 
 /** Converts a journal to the group's process numbers. */
-function renumbered(
+function renumberJournal(
   journal: Journal,
   process: ProcessId,
-  keys: ProcessKeys,
+  numbering: ProcessKeys,
   { numbers }: GroupNumbers,
 ): Journal {
   const columns = journal.columns();
   const { kind, sender } = columns;
-  const known: ProcessId[] = [];
+  const numberCache: ProcessId[] = [];
   for (let i = 0; i < kind.length; i++) {
     sender[i] = kind[i] === MULTICAST
       ? process
-      : known[sender[i]!] ??= numbers.get(keys.keyOf(sender[i]!))!;
+      : numberCache[sender[i]!] ??= numbers.get(numbering.keyOf(sender[i]!))!;
   }
-  const own = new Journal(process, columns);
+  const result = new Journal(process, columns);
   for (const view of journal.views) {
-    own.view(renumberView(view, (other) => numbers.get(keys.keyOf(other))!));
+    result.view(renumberView(view, (other) => numbers.get(numbering.keyOf(other))!));
   }
-  return own;
+  return result;
 }
 
 /** Returns the names of the processes for a report. */
 function processNames(
   { processes, numbers, names }: GroupNumbers,
   logs: readonly ProcessLog[],
-  noted: readonly (string | null)[],
+  recordedNames: readonly (string | null)[],
 ): readonly (string | null)[] {
-  const own = new Map(logs.map(({ owner, name }) => [numbers.get(owner), name]));
+  const declaredNames = new Map(logs.map(({ owner, name }) => [numbers.get(owner), name]));
   return Array.from(
     { length: processes },
-    (_, process) => noted[process] ?? own.get(process) ?? names?.[process] ?? null,
+    (_, process) =>
+      recordedNames[process] ?? declaredNames.get(process) ?? names?.[process] ?? null,
   );
 }
 
-function has(journal: Journal, wanted: number): boolean {
-  return journal.columns().kind.includes(wanted);
+function hasEventKind(journal: Journal, kind: number): boolean {
+  return journal.columns().kind.includes(kind);
 }
 
 /**
@@ -296,24 +311,27 @@ function has(journal: Journal, wanted: number): boolean {
  */
 function findNoDelivery(journals: ReadonlyMap<ProcessId, Journal>): string | null {
   if (journals.values().some(({ views }) => views.length > 0)) return null;
-  const have = (kind: number) => journals.values().some((journal) => has(journal, kind));
-  return have(MULTICAST) && !have(DELIVER) ? "no log has a delivery" : null;
+  const anyJournalHas = (kind: number) =>
+    journals.values().some((journal) => hasEventKind(journal, kind));
+  return anyJournalHas(MULTICAST) && !anyJournalHas(DELIVER) ? "no log has a delivery" : null;
 }
 
 /** Returns why nothing in the logs can be checked, or null if something can. */
-function findUncheckable(
+function findUncheckableReason(
   { logs, directory }: LogFolder,
-  mark: RunMark | null,
+  marker: RunMark | null,
   journals: ReadonlyMap<ProcessId, Journal>,
 ): string | null {
-  if (journals.values().some((journal) => has(journal, DELIVER))) return null;
-  const others = countUnknownEvents(logs);
-  if (others.size > 0) return `the events are called ${listKinds(others)}, but ${SUPPORTED_KINDS}`;
-  if (journals.values().some((journal) => has(journal, MULTICAST))) return null;
+  if (journals.values().some((journal) => hasEventKind(journal, DELIVER))) return null;
+  const unknownKinds = countUnknownEvents(logs);
+  if (unknownKinds.size > 0) {
+    return `the events are called ${listKinds(unknownKinds)}, but ${SUPPORTED_KINDS}`;
+  }
+  if (journals.values().some((journal) => hasEventKind(journal, MULTICAST))) return null;
   if (journals.values().some((journal) => journal.length > 0)) {
     return `the logs in ${directory} have neither multicasts nor deliveries`;
   }
   return logs.some(({ unreadable }) => unreadable > 0)
     ? `no line in ${directory} is an event; ${SUPPORTED_KINDS}`
-    : `the logs in ${directory} have no events${mark === null ? "" : " of this run"}`;
+    : `the logs in ${directory} have no events${marker === null ? "" : " of this run"}`;
 }

@@ -5,7 +5,6 @@
 
 import { EVENT_KINDS } from "../../history/journal.ts";
 
-/** An example of a delivery event. */
 export const EXAMPLE = '{"event":"deliver","process":1,"sender":0,"seq":1}';
 
 /** Describes the expected format, for errors about logs without events. */
@@ -35,15 +34,15 @@ export interface KnownEvents {
  * @param othersHaveMulticasts Whether the run's other logs record multicasts.
  */
 export function mayHideMessages(
-  others: KindCounts,
-  own: KnownEvents,
+  unknownKinds: KindCounts,
+  knownEvents: KnownEvents,
   othersHaveMulticasts: boolean,
 ): boolean {
-  const kinds = [...others.keys()];
-  if (kinds.length > 0 && !own.deliveries) return true;
+  const kinds = [...unknownKinds.keys()];
+  if (kinds.length > 0 && !knownEvents.deliveries) return true;
   return kinds.some((kind) =>
     /deliver/i.test(kind) ||
-    (othersHaveMulticasts && !own.multicasts && /cast|^sen[dt]/i.test(kind))
+    (othersHaveMulticasts && !knownEvents.multicasts && /cast|^sen[dt]/i.test(kind))
   );
 }
 
@@ -57,9 +56,9 @@ export function countUnknownEvents(logs: readonly { readonly others: KindCounts 
 }
 
 /** Formats the kinds with their counts. */
-export function listKinds(others: KindCounts): string {
-  const found = [...others].slice(0, MAX_KINDS_SHOWN).map(([kind, count]) =>
+export function listKinds(unknownKinds: KindCounts): string {
+  const entries = [...unknownKinds].slice(0, MAX_KINDS_SHOWN).map(([kind, count]) =>
     `${JSON.stringify(kind.slice(0, MAX_KIND_LENGTH))} (${count})`
   );
-  return `${found.join(", ")}${others.size > MAX_KINDS_SHOWN ? " and others" : ""}`;
+  return `${entries.join(", ")}${unknownKinds.size > MAX_KINDS_SHOWN ? " and others" : ""}`;
 }

@@ -8,11 +8,11 @@ export function faultTrace(faults: readonly TracedFault[]): NetworkTrace | null 
   return faults.length === 0 ? null : { flights: [], left: 0, faults, healedAt: null };
 }
 
-/** Returns the links that a partition into these parts blocks, in both directions. */
-export function linksBetween(parts: readonly (readonly ProcessId[])[]): TracedFault["links"] {
-  return parts.flatMap((part) =>
-    part.flatMap((from) =>
-      parts.flatMap((other) => other === part ? [] : other.map((to) => ({ from, to })))
+/** Returns the links between these partitions, in both directions. */
+export function linksBetween(partitions: readonly (readonly ProcessId[])[]): TracedFault["links"] {
+  return partitions.flatMap((partition) =>
+    partition.flatMap((from) =>
+      partitions.flatMap((other) => other === partition ? [] : other.map((to) => ({ from, to })))
     )
   );
 }

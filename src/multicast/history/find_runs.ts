@@ -8,7 +8,6 @@ import { type ProcessKey, toKey, tooManyProcesses } from "../../history/process_
 import { assembleRun, mentionedProcesses } from "./assemble_run.ts";
 import { countUnknownEvents, EXPECTED_FORMAT } from "./event_kinds.ts";
 import type { LogFile, LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
-import { createOwnerFinder } from "./log_owner.ts";
 import { splitRuns } from "./repeated_runs.ts";
 
 /**
@@ -25,17 +24,19 @@ export const MAX_TOTAL_PROCESSES = 200_000;
  */
 export function findRuns(folder: LogFolder): LoggedRun[] {
   const { logs } = folder;
-  refuseUnattributable(folder);
-  const marked = separateMarked(folder);
-  const unmarked = separateUnmarked(folder);
-  const isMarked = marked.length > 0;
+  checkAttributable(folder);
+  const markedRuns = findMarkedRuns(folder);
+  const unmarkedRuns = findUnmarkedRuns(folder);
+  const hasMarkedRuns = markedRuns.length > 0;
   // A completely unreadable file may belong to any run.
-  const strays = unmarked[0]!.strays.filter(({ unreadable }) => unreadable > 0).slice(0, 1);
-  const all = isMarked && unmarked.every((run) => run.logs.length === 0)
-    ? marked.map((run) => ({ ...run, strays }))
-    : [...unmarked, ...marked];
-  const isOnly = !isMarked && unmarked.length === 1;
-  const runs = all.map((own) => assembleRun(folder, own, isOnly ? folder.facts : null));
+  const strays = unmarkedRuns[0]!.strays.filter(({ unreadable }) => unreadable > 0).slice(0, 1);
+  const allRuns = hasMarkedRuns && unmarkedRuns.every((run) => run.logs.length === 0)
+    ? markedRuns.map((run) => ({ ...run, strays }))
+    : [...unmarkedRuns, ...markedRuns];
+  const isSingleRun = !hasMarkedRuns && unmarkedRuns.length === 1;
+  const runs = allRuns.map((runLogs) =>
+    assembleRun(folder, runLogs, isSingleRun ? folder.facts : null)
+  );
   // Unreadable lines are reported once per file, with the first run.
   const problems = logs.flatMap((log) => log.problems);
   const unreadable = sumBy(logs, (log) => log.unreadable);
@@ -48,7 +49,7 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
 }
 
 /** Throws if no log is readable, or if events can't be attributed to a process. */
-function refuseUnattributable({ logs, directory, facts }: LogFolder): void {
+function checkAttributable({ logs, directory, facts }: LogFolder): void {
   const [problem] = logs.flatMap(({ problems }) => problems);
   const isUnrecognized = logs.every(({ parts, others }) => parts.length + others.size === 0);
   // If `run.json` exists, these are damaged mpcomm logs, and other runs may still be readable.
@@ -78,40 +79,42 @@ function isAmbiguous({ isMixed, parts }: LogFile): boolean {
 function repeatsDelivery(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
   const delivered = new Set<string>();
-  return kind.some((each, i) => {
+  return kind.some((eventKind, i) => {
     const message = `${sender[i]}:${seq[i]}`;
-    if (each !== DELIVER) return false;
+    if (eventKind !== DELIVER) return false;
     if (delivered.has(message)) return true;
     delivered.add(message);
     return false;
   });
 }
 
-/** Returns the runs that the logs mark explicitly, in order. */
-function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
+/** Returns the runs that the logs delimit with markers, in order. */
+function findMarkedRuns({ logs, keys, directory }: LogFolder): RunLogs[] {
   const runs = new Map<string, { mark: RunMark; logs: ProcessLog[] }>();
   const parts = logs.map((log) => log.parts.filter(({ mark }) => mark !== null));
-  const unnamed = parts.filter((own) => own.some(({ mark }) => mark!.run === null));
-  if (new Set(unnamed.map(({ length }) => length)).size > 1) {
+  const partsWithoutRunId = parts.filter((logParts) =>
+    logParts.some(({ mark }) => mark!.run === null)
+  );
+  if (new Set(partsWithoutRunId.map(({ length }) => length)).size > 1) {
     throw new Error(
       `The logs in ${directory} have different numbers of runs, and nothing says which belong ` +
         "together: put the lines of each run in a separate folder",
     );
   }
-  const longest = parts.reduce((most, { length }) => Math.max(most, length), 0);
-  for (let i = 0; i < longest; i++) {
-    for (const [log, own] of parts.entries()) {
-      const part = own[i];
+  const maxRunCount = parts.reduce((max, { length }) => Math.max(max, length), 0);
+  for (let i = 0; i < maxRunCount; i++) {
+    for (const [log, logParts] of parts.entries()) {
+      const part = logParts[i];
       if (part === undefined) continue;
       const { mark, journals, hasHoles, isComplete } = part;
       const id = mark!.run ?? `#${i}`;
       const run = runs.get(id) ?? { mark: mark!, logs: [] };
-      // A process that joined later has a higher process count in its mark.
+      // A process that joined later has a higher process count in its marker.
       if (mark!.peers > run.mark.peers) run.mark = mark!;
       runs.set(id, run);
       // A run that has only just started has no events yet.
-      const owned = journals.length > 0 ? journals : [new Journal(keys.add(mark!.process))];
-      for (const journal of owned) {
+      const ownJournals = journals.length > 0 ? journals : [new Journal(keys.add(mark!.process))];
+      for (const journal of ownJournals) {
         const owner = keys.keyOf(journal.process);
         const { name } = mark!;
         run.logs.push({ log: logs[log]!, owner, name, journal, hasHoles, isComplete });
@@ -128,65 +131,66 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
 }
 
 /** Returns the runs in the unmarked parts of the logs, usually one. */
-function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
+function findUnmarkedRuns({ logs, keys }: LogFolder): RunLogs[] {
   const parts = logs.flatMap((log) =>
     log.parts.flatMap(({ mark, journals, ...part }) =>
       mark === null ? journals.map((journal) => ({ ...part, log, journal })) : []
     )
   );
-  const known = new Set<ProcessKey>();
+  const knownProcesses = new Set<ProcessKey>();
   for (const { log, journal } of parts) {
-    if (!log.isAnonymous) known.add(keys.keyOf(journal.process));
-    for (const sender of mentionedProcesses(journal)) known.add(keys.keyOf(sender));
+    if (!log.isAnonymous) knownProcesses.add(keys.keyOf(journal.process));
+    for (const sender of mentionedProcesses(journal)) knownProcesses.add(keys.keyOf(sender));
   }
-  if (known.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
-  refuseCaseVariants(known);
-  const findOwner = createOwnerFinder(known);
-  const own = parts.map((part): ProcessLog => {
+  if (knownProcesses.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+  checkNoCaseVariants(knownProcesses);
+  const findOwner = createOwnerFinder(knownProcesses);
+  const processLogs = parts.map((part): ProcessLog => {
     const { log, journal } = part;
     const owner = log.isAnonymous ? findOwner(log) : keys.keyOf(journal.process);
     return { ...part, owner, name: null };
   });
-  const empty: ProcessLog[] = [];
+  const emptyLogs: ProcessLog[] = [];
   const strays: LogFile[] = [];
   for (const log of logs) {
     if (log.parts.length > 0) continue;
     const owner = toKey(log.name);
-    if (owner === null || (typeof owner === "string" && !known.has(owner))) strays.push(log);
-    else {
+    if (owner === null || (typeof owner === "string" && !knownProcesses.has(owner))) {
+      strays.push(log);
+    } else {
       const journal = new Journal(keys.add(owner));
       const hasHoles = log.unreadable > 0;
-      empty.push({ log, owner, name: null, journal, hasHoles, isComplete: null });
+      emptyLogs.push({ log, owner, name: null, journal, hasHoles, isComplete: null });
     }
   }
-  const journals = own.map(({ journal }) => journal);
-  if (countsDeliveries(journals)) {
+  const journals = processLogs.map(({ journal }) => journal);
+  if (numbersOwnDeliveries(journals)) {
     const doubt = "each process numbers what it delivers, so the logs can't be compared: " +
       '"seq" has to be the number that the sender gave the message';
-    return [{ mark: null, logs: own, strays, doubt }];
+    return [{ mark: null, logs: processLogs, strays, doubt }];
   }
   const runs = splitRuns(journals);
   if (runs instanceof Journal) {
-    const { log } = own.find(({ journal }) => journal === runs)!;
+    const { log } = processLogs.find(({ journal }) => journal === runs)!;
     const doubt = log.isAnonymous
       ? `${log.file} has the same messages again, so it may hold several processes or runs: add ` +
         '"process" to each event, and put each run in a separate folder'
       : `${log.file} has the same messages again, so it may hold several runs: put the lines of ` +
         "each run in a separate folder";
-    return [{ mark: null, logs: own, strays, doubt }];
+    return [{ mark: null, logs: processLogs, strays, doubt }];
   }
   return runs.map((journals) => ({
     mark: null,
-    logs: [...own.map((log, i) => ({ ...log, journal: journals[i]! })), ...empty],
+    logs: [...processLogs.map((log, i) => ({ ...log, journal: journals[i]! })), ...emptyLogs],
     strays,
     doubt: null,
   }));
 }
 
 /** Throws if two names differ only in case, since they may be the same process. */
-function refuseCaseVariants(known: ReadonlySet<ProcessKey>): void {
+function checkNoCaseVariants(knownProcesses: ReadonlySet<ProcessKey>): void {
   const names = new Map<string, ProcessKey>();
-  for (const name of known) {
+  for (const name of knownProcesses) {
     const other = names.get(`${name}`.toLowerCase());
     if (other !== undefined) {
       throw new Error(
@@ -204,10 +208,10 @@ function refuseCaseVariants(known: ReadonlySet<ProcessKey>): void {
  * If the n-th message has the same sender everywhere, the numbers may instead be ones that the
  * group agreed on.
  */
-function countsDeliveries(journals: readonly Journal[]): boolean {
+function numbersOwnDeliveries(journals: readonly Journal[]): boolean {
   const senders: number[] = [];
-  let isMixed = false;
-  let isShared = true;
+  let hasSeveralSenders = false;
+  let areSendersAligned = true;
   for (const journal of journals) {
     const { kind, sender, seq } = journal.columns();
     let delivered = 0;
@@ -217,11 +221,65 @@ function countsDeliveries(journals: readonly Journal[]): boolean {
       if (kind[i] !== DELIVER) continue;
       if (delivered === 0) first = i;
       if (seq[first]! > 1 || seq[i] !== seq[first]! + delivered) return false;
-      isMixed ||= sender[i] !== sender[first];
+      hasSeveralSenders ||= sender[i] !== sender[first];
       senders[delivered] ??= sender[i]!;
-      isShared &&= sender[i] === senders[delivered];
+      areSendersAligned &&= sender[i] === senders[delivered];
       delivered++;
     }
   }
-  return isMixed && !isShared;
+  return hasSeveralSenders && !areSendersAligned;
+}
+
+/**
+ * Returns a function that finds the process that a file is named after: `alice.jsonl`,
+ * `log-alice.csv`, `2.jsonl` or `peer2.jsonl`. Some systems restrict the characters in file names,
+ * so `10.0.0.1_5000.log` is the log of 10.0.0.1:5000. If the name identifies no process, the
+ * function throws a one-line error that names the file.
+ *
+ * @param known The process names that occur in the logs.
+ */
+function createOwnerFinder(knownProcesses: ReadonlySet<ProcessKey>): (log: LogFile) => ProcessKey {
+  const names = new Set([...knownProcesses].filter((key) => typeof key === "string"));
+  const byNormalized = Map.groupBy(names, normalize);
+  const nameLengths = new Set(names.values().map(({ length }) => length));
+  const normalizedLengths = new Set(byNormalized.keys().map(({ length }) => length));
+  return (log) => {
+    const key = toKey(log.name);
+    if (typeof key === "number" || (key !== null && knownProcesses.has(key))) return key;
+    const [matchedName, ...otherMatches] = new Set([
+      ...substrings(log.name, nameLengths).filter((part) => names.has(part)),
+      ...substrings(normalize(log.name), normalizedLengths).flatMap((part) =>
+        byNormalized.get(part) ?? []
+      ),
+    ]);
+    if (matchedName !== undefined && otherMatches.length === 0) return matchedName;
+    return names.size > 0 && key !== null ? key : numberInFileName(log);
+  };
+}
+
+/**
+ * Yields the substrings of the given lengths. Looking these up takes the same time for any number
+ * of names.
+ */
+function* substrings(text: string, lengths: ReadonlySet<number>): Generator<string> {
+  for (const length of lengths) {
+    for (let start = 0; start + length <= text.length; start++) {
+      yield text.slice(start, start + length);
+    }
+  }
+}
+
+function numberInFileName({ file, name }: LogFile): ProcessKey {
+  const numbers = name.match(/\d+/g) ?? [];
+  const number = numbers.length === 1 ? toKey(numbers[0]) : null;
+  if (number !== null) return number;
+  throw new Error(
+    `Nothing says which process wrote ${file}: add "process" to its events, or name the file ` +
+      "after the process",
+  );
+}
+
+/** Lowercases a name, and surrounds each run of letters and digits with single spaces. */
+function normalize(name: string): string {
+  return ` ${name.toLowerCase()} `.replace(/[^\p{L}\p{N}]+/gu, " ");
 }

@@ -45,7 +45,7 @@ export class GroupViews {
   readonly #spans = new Map<ProcessId, readonly ViewSpan[]>();
   readonly #byNumber: ReadonlyMap<number, GroupView>;
   /** The number of the last view that each process is a member of. */
-  readonly #lastViewOf = new Map<ProcessId, number>();
+  readonly #lastViewNumbers = new Map<ProcessId, number>();
   readonly #journals: Run["journals"];
   readonly #returns: Run["returns"];
 
@@ -55,21 +55,21 @@ export class GroupViews {
     const records = new Map<number, Map<ProcessId, ViewRecord>>();
     for (const [process, { views }] of [...run.journals].sort(([a], [b]) => a - b)) {
       for (const record of views) {
-        const ofView = records.get(record.number) ?? new Map<ProcessId, ViewRecord>();
-        records.set(record.number, ofView);
-        if (!ofView.has(process)) ofView.set(process, record);
+        const viewRecords = records.get(record.number) ?? new Map<ProcessId, ViewRecord>();
+        records.set(record.number, viewRecords);
+        if (!viewRecords.has(process)) viewRecords.set(process, record);
       }
     }
-    this.all = [...records].sort(([a], [b]) => a - b).map(([number, own]) =>
-      combineRecords(number, own)
+    this.all = [...records].sort(([a], [b]) => a - b).map(([number, viewRecords]) =>
+      combineRecords(number, viewRecords)
     );
     this.#byNumber = new Map(this.all.map((view) => [view.number, view]));
     for (const { number, members } of this.all) {
-      for (const process of members) this.#lastViewOf.set(process, number);
+      for (const process of members) this.#lastViewNumbers.set(process, number);
     }
     for (const [process, journal] of run.journals) {
       const end = run.cut?.has(process) ? endOfLastView(journal) : journal.length;
-      this.#spans.set(process, this.#spansOf(process, journal.views, end));
+      this.#spans.set(process, this.#buildSpans(process, journal.views, end));
     }
   }
 
@@ -90,20 +90,20 @@ export class GroupViews {
 
   /** Returns whether the process is missing from the final view. */
   isGone(process: ProcessId): boolean {
-    return this.#lastViewOf.get(process) !== this.all.at(-1)!.number;
+    return this.#lastViewNumbers.get(process) !== this.all.at(-1)!.number;
   }
 
   /**
    * Summarizes the view changes.
    *
-   * @param ended The processes known to have exited, which the others may only have seen as silent.
+   * @param exited The processes known to have exited. The others may only have seen them time out.
    */
-  changes(ended: ReadonlySet<ProcessId>): ViewChanges {
+  changes(exited: ReadonlySet<ProcessId>): ViewChanges {
     const departures = this.all.flatMap(({ left, number }) =>
       [...left].map(([process, why]) => {
-        const returned = this.#findReturn(process, number);
-        const hasEnded = why === "silent" && ended.has(process) && returned !== process;
-        return { process, why: hasEnded ? "ended" as const : why, view: number, returned };
+        const returned = this.#findRejoinedProcess(process, number);
+        const hasExited = why === "silent" && exited.has(process) && returned !== process;
+        return { process, why: hasExited ? "ended" as const : why, view: number, returned };
       })
     );
     let longestStallMs: Millis | null = null;
@@ -126,28 +126,28 @@ export class GroupViews {
   }
 
   /** Returns the process number under which a process rejoined in or after this view, or null. */
-  #findReturn(process: ProcessId, number: number): ProcessId | null {
+  #findRejoinedProcess(process: ProcessId, number: number): ProcessId | null {
     const numbers = [process];
     // A restarted process may have been killed before it was admitted, and restarted again.
-    for (const [successor, old] of this.#returns ?? []) {
-      if (numbers.includes(old)) numbers.push(successor);
+    for (const [successor, predecessor] of this.#returns ?? []) {
+      if (numbers.includes(predecessor)) numbers.push(successor);
     }
-    return numbers.find((p) => (this.#lastViewOf.get(p) ?? 0) >= number) ?? null;
+    return numbers.find((p) => (this.#lastViewNumbers.get(p) ?? 0) >= number) ?? null;
   }
 
-  #spansOf(process: ProcessId, records: readonly ViewRecord[], end: number): ViewSpan[] {
-    const follows = records.map(({ number, restored }, i) =>
+  #buildSpans(process: ProcessId, records: readonly ViewRecord[], end: number): ViewSpan[] {
+    const continuesPreviousView = records.map(({ number, restored }, i) =>
       number === records[i - 1]?.number! + 1 && restored === 0 &&
       !this.find(number)!.left.has(process)
     );
     return records.map(({ number, after }, i) => {
       const next = records[i + 1];
-      const continuesToNext = follows[i + 1] ?? false;
+      const continuesToNext = continuesPreviousView[i + 1] ?? false;
       return {
         number,
         from: after,
         to: next === undefined ? Math.max(after, end) : next.after - next.restored,
-        continuesPrevious: follows[i]!,
+        continuesPrevious: continuesPreviousView[i]!,
         continuesToNext,
         isLeftBehind: !continuesToNext && number < this.all.at(-1)!.number,
       };
@@ -180,7 +180,7 @@ export function haveChanged(journals: Iterable<Journal>, processes: number): boo
 function combineRecords(number: number, records: ReadonlyMap<ProcessId, ViewRecord>): GroupView {
   const left = new Map<ProcessId, Departure>();
   for (const { process, why } of [...records.values()].flatMap((record) => record.left)) {
-    // Some members only saw silence, so a more specific reason takes precedence.
+    // Some members only saw a timeout, so a more specific reason takes precedence.
     if (why !== "silent" || !left.has(process)) left.set(process, why);
   }
   const [first] = records.values();

@@ -24,22 +24,22 @@ export interface Percentiles {
  * Only a process's first delivery of a message counts. Deliveries by state transfer have no
  * timestamp and add no latency.
  */
-export function latencies(index: MessageIndex, of: LatencyOf): Float64Array {
+export function latencies(index: MessageIndex, endpoint: LatencyOf): Float64Array {
   const latencyMs = new Float64Array(index.size).fill(NaN);
-  const deliveries = new Uint32Array(index.size);
+  const deliveryCounts = new Uint32Array(index.size);
   const complete = index.logs.filter((log) => log.complete);
-  const counted = complete.length > 0 ? complete : index.logs.filter(({ gone }) => !gone);
+  const countedLogs = complete.length > 0 ? complete : index.logs.filter(({ gone }) => !gone);
   for (const log of index.logs) {
-    const counts = counted.includes(log);
+    const isCounted = countedLogs.includes(log);
     eachDelivery(log, index, (m, ms) => {
-      if (of === "own-delivery" && index.senderOf(m) !== log.process) return;
-      if (counts) deliveries[m]! += 1;
+      if (endpoint === "own-delivery" && index.senderOf(m) !== log.process) return;
+      if (isCounted) deliveryCounts[m]! += 1;
       // The comparison is false if a time is missing.
       if (Number.isNaN(latencyMs[m]!) || ms > latencyMs[m]!) latencyMs[m] = ms;
     });
   }
-  const wanted = of === "last-delivery" ? counted.length : 0;
-  return latencyMs.filter((ms, m) => deliveries[m]! >= wanted && !Number.isNaN(ms));
+  const requiredDeliveries = endpoint === "last-delivery" ? countedLogs.length : 0;
+  return latencyMs.filter((ms, m) => deliveryCounts[m]! >= requiredDeliveries && !Number.isNaN(ms));
 }
 
 /**
@@ -56,10 +56,10 @@ export function eachDelivery(
     const m = messages[i]!;
     if (seen[m] === 1) continue;
     seen[m] = 1;
-    const multicast = index.multicastEvents[m]!;
-    const multicastAt = multicast < 0
+    const multicastEvent = index.multicastEvents[m]!;
+    const multicastAt = multicastEvent < 0
       ? NaN
-      : index.logOf(index.senderOf(m))!.columns.at[multicast]!;
+      : index.logOf(index.senderOf(m))!.columns.at[multicastEvent]!;
     visit(m, columns.at[events[i]!]! - multicastAt);
   }
 }
@@ -72,8 +72,8 @@ export function percentiles(values: Float64Array): Percentiles | null {
 }
 
 /** Returns the nearest-rank quantile of sorted values. */
-export function atRank(sorted: Float64Array, share: number): number {
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)]!;
+export function atRank(sorted: Float64Array, quantile: number): number {
+  return sorted[Math.max(0, Math.ceil(quantile * sorted.length) - 1)]!;
 }
 
 /**
@@ -86,27 +86,29 @@ export function atRank(sorted: Float64Array, share: number): number {
 export function deliveredPerSecond(index: MessageIndex): number | null {
   const logs = index.logs.filter(({ gone }) => !gone);
   if (logs.every(({ events }) => events.length === 0)) return null;
-  let slowest: number | null = null;
+  let slowestRate: number | null = null;
   for (const { process, columns, events } of logs) {
     const spans = index.views?.spansOf(process) ?? [];
-    const since = spans.findLast(({ continuesPrevious }) => !continuesPrevious)?.from ?? 0;
-    const own = since === 0 ? events : events.filter((event) => event >= since);
-    const rate = events.length === 0 ? 0 : measureRate(columns.at, own);
-    if (rate !== null && (slowest === null || rate < slowest)) slowest = rate;
+    const firstEvent = spans.findLast(({ continuesPrevious }) => !continuesPrevious)?.from ?? 0;
+    const measuredEvents = firstEvent === 0
+      ? events
+      : events.filter((event) => event >= firstEvent);
+    const rate = events.length === 0 ? 0 : measureRate(columns.at, measuredEvents);
+    if (rate !== null && (slowestRate === null || rate < slowestRate)) slowestRate = rate;
   }
-  return slowest;
+  return slowestRate;
 }
 
 function measureRate(timestamps: Float64Array, events: Int32Array): number | null {
-  let first: Millis = Infinity;
-  let last: Millis = -Infinity;
-  let timed = 0;
+  let firstAt: Millis = Infinity;
+  let lastAt: Millis = -Infinity;
+  let timedCount = 0;
   for (const event of events) {
     const at = timestamps[event]!;
     if (Number.isNaN(at)) continue;
-    timed++;
-    if (at < first) first = at;
-    if (at > last) last = at;
+    timedCount++;
+    if (at < firstAt) firstAt = at;
+    if (at > lastAt) lastAt = at;
   }
-  return last > first ? (timed - 1) / (last - first) * 1000 : null;
+  return lastAt > firstAt ? (timedCount - 1) / (lastAt - firstAt) * 1000 : null;
 }

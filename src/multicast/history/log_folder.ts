@@ -66,13 +66,13 @@ export interface ProcessLog {
   readonly name: string | null;
   readonly journal: Journal;
   readonly hasHoles: boolean;
-  /** Whether the process finished the run; null if the log doesn't say how it ended. */
+  /** Whether the process finished the run; null if the log doesn't record that. */
   readonly isComplete: boolean | null;
 }
 
 /** The logs of one run. */
 export interface RunLogs {
-  /** The run mark in the logs, if any. */
+  /** The run marker in the logs, if any. */
   readonly mark: RunMark | null;
   readonly logs: readonly ProcessLog[];
   /** Logs without events whose file names don't identify a process. */

@@ -22,7 +22,7 @@ import { MessageNumbers } from "../../history/message_numbers.ts";
 import type { Run } from "../../history/run.ts";
 import { GroupViews } from "./group_views.ts";
 
-/** A message's position in a delivery log; -1 if it is absent. */
+/** An event in a witness: a message's position in a process's delivery log, -1 if it is absent. */
 export interface Sighting {
   process: ProcessId;
   position: number;
@@ -45,7 +45,7 @@ export interface DeliveryLog {
   readonly events: Int32Array;
   /** The delivered messages in order, without duplicates. */
   readonly firsts: Int32Array;
-  /** First deliveries (m) and first multicasts (~m), in order of occurrence. */
+  /** First deliveries (stored as m) and first multicasts (stored as ~m), in order of occurrence. */
   readonly actions: Int32Array;
 }
 
@@ -70,16 +70,16 @@ export class MessageIndex {
   readonly #numbers: MessageNumbers;
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
-  readonly #logOf: ReadonlyMap<ProcessId, DeliveryLog>;
-  /** All -1 except for messages in `#positioned`. */
+  readonly #logsByProcess: ReadonlyMap<ProcessId, DeliveryLog>;
+  /** The cached result of `positionsIn`, and the log that it belongs to. */
   #positions: Int32Array | null = null;
-  #positioned: DeliveryLog | null = null;
+  #positionsLog: DeliveryLog | null = null;
   /** The cached number of processes that delivered each message. */
   #deliveredBy: Uint32Array | null = null;
   #sequences: SenderSequences | null = null;
   /** The journal event of each first delivery, for logs with duplicates. */
   readonly #firstEvents = new Map<DeliveryLog, Int32Array>();
-  #viewOf: Float64Array | null = null;
+  #viewNumbers: Float64Array | null = null;
 
   /** @param damaged The processes whose journals may have gaps. */
   constructor(run: Run, damaged: ReadonlySet<ProcessId> = new Set(), isUniform = true) {
@@ -98,7 +98,7 @@ export class MessageIndex {
       damaged: damaged.has(process),
       ...readActions(process, columns, this.#numbers, seen),
     }));
-    this.#logOf = new Map(this.logs.map((log) => [log.process, log]));
+    this.#logsByProcess = new Map(this.logs.map((log) => [log.process, log]));
     this.size = this.#numbers.size;
     const { senders, seqs } = this.#numbers.names();
     this.#senders = senders;
@@ -127,7 +127,7 @@ export class MessageIndex {
   }
 
   logOf(process: ProcessId): DeliveryLog | undefined {
-    return this.#logOf.get(process);
+    return this.#logsByProcess.get(process);
   }
 
   /** Returns whether the process was permanently excluded from the group. */
@@ -142,9 +142,9 @@ export class MessageIndex {
     const { processes, journals } = this.run;
     if (journals.size >= processes) return undefined;
     const isMissing = (process: ProcessId) =>
-      process < processes && !this.#logOf.has(process) && !this.isGone(process);
-    const heard = this.#senders.find(isMissing);
-    if (heard !== undefined) return heard;
+      process < processes && !this.#logsByProcess.has(process) && !this.isGone(process);
+    const knownSender = this.#senders.find(isMissing);
+    if (knownSender !== undefined) return knownSender;
     for (let process = 0; process < processes; process++) if (isMissing(process)) return process;
     return undefined;
   }
@@ -170,50 +170,56 @@ export class MessageIndex {
   neverMulticast(m: number): boolean {
     if (!this.hasMulticasts || this.multicastEvents[m]! >= 0) return false;
     const sender = this.senderOf(m);
-    const log = this.#logOf.get(sender);
+    const log = this.#logsByProcess.get(sender);
     return log === undefined ? sender >= this.run.processes : log.complete;
   }
 
   /**
-   * Maps each message number to its position in `log.firsts`, or -1 if it was not delivered.
+   * Maps each message number to its position in `log.firstDeliveries`, or -1 if it was not
+   * delivered.
    *
    * The array is reused, so it is only valid until the next call for another log.
    */
   positionsIn(log: DeliveryLog): Int32Array {
     const positions = this.#positions ??= new Int32Array(this.size).fill(-1);
-    if (this.#positioned === log) return positions;
-    if (this.#positioned !== null) {
-      for (const m of this.#positioned.firsts) positions[m] = -1;
+    if (this.#positionsLog === log) return positions;
+    if (this.#positionsLog !== null) {
+      for (const m of this.#positionsLog.firsts) positions[m] = -1;
     }
-    const { firsts } = log;
-    for (let i = 0; i < firsts.length; i++) positions[firsts[i]!] = i;
-    this.#positioned = log;
+    const { firsts: firstDeliveries } = log;
+    for (let i = 0; i < firstDeliveries.length; i++) positions[firstDeliveries[i]!] = i;
+    this.#positionsLog = log;
     return positions;
   }
 
   /** Counts how many of these logs delivered each message. */
   countDeliveries(logs: readonly DeliveryLog[]): Readonly<Uint32Array> {
-    const areAll = logs.length === this.logs.length;
-    if (areAll && this.#deliveredBy !== null) return this.#deliveredBy;
+    const areAllLogs = logs.length === this.logs.length;
+    if (areAllLogs && this.#deliveredBy !== null) return this.#deliveredBy;
     const deliveredBy = new Uint32Array(this.size);
-    for (const { firsts } of logs) {
-      for (const m of firsts) deliveredBy[m]!++;
+    for (const { firsts: firstDeliveries } of logs) {
+      for (const m of firstDeliveries) deliveredBy[m]!++;
     }
-    if (areAll) this.#deliveredBy = deliveredBy;
+    if (areAllLogs) this.#deliveredBy = deliveredBy;
     return deliveredBy;
   }
 
   /** Returns a process's first deliveries among the journal events in `[from, to)`. */
   firstsBetween(log: DeliveryLog, from: number, to: number): Int32Array {
-    const { messages, events, firsts } = log;
-    let own = messages.length === firsts.length ? events : this.#firstEvents.get(log);
-    if (own === undefined) {
-      // A duplicate never equals the next first delivery.
-      let next = 0;
-      own = events.filter((_, i) => messages[i] === firsts[next] && ++next > 0);
-      this.#firstEvents.set(log, own);
+    const { messages, events, firsts: firstDeliveries } = log;
+    let firstEvents = messages.length === firstDeliveries.length
+      ? events
+      : this.#firstEvents.get(log);
+    if (firstEvents === undefined) {
+      // Skip duplicates by matching against the first deliveries: a duplicate never equals the next
+      // one.
+      let nextSeq = 0;
+      firstEvents = events.filter((_, i) =>
+        messages[i] === firstDeliveries[nextSeq] && ++nextSeq > 0
+      );
+      this.#firstEvents.set(log, firstEvents);
     }
-    return firsts.subarray(countBelow(own, from), countBelow(own, to));
+    return firstDeliveries.subarray(countBelow(firstEvents, from), countBelow(firstEvents, to));
   }
 
   /**
@@ -222,7 +228,7 @@ export class MessageIndex {
    */
   isStray(m: number): boolean {
     if (this.isUniform || this.views === null) return false;
-    return (this.#viewOf ??= this.#findViews(this.views))[m] === Infinity;
+    return (this.#viewNumbers ??= this.#findViews(this.views))[m] === Infinity;
   }
 
   /**
@@ -230,33 +236,37 @@ export class MessageIndex {
    * group delivered later or never. Non-uniform orders allow that.
    */
   aheadOf(log: DeliveryLog): ReadonlySet<number> {
-    const ahead = new Set<number>();
-    if (this.isUniform || this.views === null) return ahead;
-    const viewOf = this.#viewOf ??= this.#findViews(this.views);
+    const messages = new Set<number>();
+    if (this.isUniform || this.views === null) return messages;
+    const viewNumbers = this.#viewNumbers ??= this.#findViews(this.views);
     for (const { number, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
       if (!isLeftBehind) continue;
-      for (const m of this.firstsBetween(log, from, to)) if (viewOf[m]! > number) ahead.add(m);
+      for (const m of this.firstsBetween(log, from, to)) {
+        if (viewNumbers[m]! > number) messages.add(m);
+      }
     }
-    return ahead;
+    return messages;
   }
 
   /** Finds the view in which the group delivered each message; Infinity if it didn't. */
   #findViews(views: GroupViews): Float64Array {
-    const viewOf = new Float64Array(this.size).fill(Infinity);
+    const viewNumbers = new Float64Array(this.size).fill(Infinity);
     const end = views.all.at(-1)!.number + 1;
     for (const log of this.logs) {
-      const note = (from: number, to: number, number: number) => {
-        for (const m of this.firstsBetween(log, from, to)) viewOf[m] = Math.min(viewOf[m]!, number);
+      const assignView = (from: number, to: number, number: number) => {
+        for (const m of this.firstsBetween(log, from, to)) {
+          viewNumbers[m] = Math.min(viewNumbers[m]!, number);
+        }
       };
       let last = 0;
       for (const { number, from, to, isLeftBehind } of views.spansOf(log.process)) {
-        note(last, from, number - 1); // These came by state transfer, from earlier views.
-        if (!isLeftBehind) note(from, to, number);
+        assignView(last, from, number - 1); // These came by state transfer, from earlier views.
+        if (!isLeftBehind) assignView(from, to, number);
         last = to;
       }
-      note(last, log.columns.kind.length, end);
+      assignView(last, log.columns.kind.length, end);
     }
-    return viewOf;
+    return viewNumbers;
   }
 
   /** Returns the position of a process's first delivery of m, for a witness. */
@@ -328,39 +338,39 @@ function readActions(
   const messages = new Int32Array(kind.length);
   const events = new Int32Array(kind.length);
   // Null until the first duplicate, because until then it equals `messages`.
-  let firsts: Int32Array | null = null;
+  let firstDeliveries: Int32Array | null = null;
   const actions = new Int32Array(kind.length);
-  let deliveries = 0;
-  let firstDeliveries = 0;
-  let done = 0;
+  let deliveryCount = 0;
+  let firstDeliveryCount = 0;
+  let actionCount = 0;
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] === DELIVER) {
       const m = numbers.find(sender[i]!, seq[i]!);
-      messages[deliveries] = m;
-      events[deliveries++] = i;
+      messages[deliveryCount] = m;
+      events[deliveryCount++] = i;
       if ((seen[m]! & DELIVERED_BIT) !== 0) {
-        firsts ??= messages.slice();
+        firstDeliveries ??= messages.slice();
         continue;
       }
       seen[m]! |= DELIVERED_BIT;
-      if (firsts !== null) firsts[firstDeliveries] = m;
-      firstDeliveries++;
-      actions[done++] = m;
+      if (firstDeliveries !== null) firstDeliveries[firstDeliveryCount] = m;
+      firstDeliveryCount++;
+      actions[actionCount++] = m;
     } else if (kind[i] === MULTICAST) {
       const m = numbers.find(process, seq[i]!);
       if ((seen[m]! & MULTICAST_BIT) !== 0) continue;
       seen[m]! |= MULTICAST_BIT;
-      actions[done++] = ~m;
+      actions[actionCount++] = ~m;
     }
   }
-  for (let i = 0; i < done; i++) seen[actions[i]! < 0 ? ~actions[i]! : actions[i]!] = 0;
-  // Return views rather than copies: untouched pages take no memory, and a copy would double the
-  // rest.
+  for (let i = 0; i < actionCount; i++) seen[actions[i]! < 0 ? ~actions[i]! : actions[i]!] = 0;
+  // Return subarrays rather than copies. Their unused capacity takes no memory, since its pages are
+  // untouched, and a copy would double the used part.
   return {
-    messages: messages.subarray(0, deliveries),
-    events: events.subarray(0, deliveries),
-    firsts: (firsts ?? messages).subarray(0, firstDeliveries),
-    actions: actions.subarray(0, done),
+    messages: messages.subarray(0, deliveryCount),
+    events: events.subarray(0, deliveryCount),
+    firsts: (firstDeliveries ?? messages).subarray(0, firstDeliveryCount),
+    actions: actions.subarray(0, actionCount),
   };
 }
 
@@ -388,18 +398,18 @@ export class SenderSequences {
     this.#ranks = new Int32Array(index.size).fill(-1);
     const deliveredBy = index.countDeliveries(index.logs);
     const bySender = new Map<ProcessId, number[]>();
-    let first = 1;
+    let firstSeq = 1;
     for (let m = 0; m < index.size; m++) {
       const isDelivered = deliveredBy[m]! > 0;
       if (index.multicastEvents[m]! < 0 && (!isDelivered || index.neverMulticast(m))) continue;
-      if (index.seqOf(m) === 0) first = 0;
-      const own = bySender.get(index.senderOf(m));
-      if (own === undefined) bySender.set(index.senderOf(m), [m]);
-      else own.push(m);
+      if (index.seqOf(m) === 0) firstSeq = 0;
+      const senderMessages = bySender.get(index.senderOf(m));
+      if (senderMessages === undefined) bySender.set(index.senderOf(m), [m]);
+      else senderMessages.push(m);
     }
     for (const [sender, messages] of bySender) {
       messages.sort((a, b) => index.seqOf(a) - index.seqOf(b));
-      const sequence = findSequence(index, sender, messages, first, deliveredBy);
+      const sequence = findSequence(index, sender, messages, firstSeq, deliveredBy);
       this.#sequences.set(sender, sequence);
       sequence.messages.forEach((m, rank) => this.#ranks[m] = rank);
       this.doubt ??= sequence.doubt;
@@ -427,7 +437,7 @@ function findSequence(
   index: MessageIndex,
   sender: ProcessId,
   messages: readonly number[],
-  first: number,
+  firstSeq: number,
   deliveredBy: Uint32Array,
 ): Sequence {
   const { multicastEvents } = index;
@@ -435,32 +445,35 @@ function findSequence(
   if (log?.damaged === false && areInSequence(messages, multicastEvents)) {
     return { messages, doubt: null }; // The common case.
   }
-  const logged = log === undefined ? [] : messages.filter((m) => multicastEvents[m]! >= 0);
-  const isNumbered = logged.every((m, i) =>
-    i === 0 || multicastEvents[m]! > multicastEvents[logged[i - 1]!]!
+  const loggedMessages = log === undefined ? [] : messages.filter((m) => multicastEvents[m]! >= 0);
+  const isLoggedInSeqOrder = loggedMessages.every((m, i) =>
+    i === 0 || multicastEvents[m]! > multicastEvents[loggedMessages[i - 1]!]!
   );
-  // A log without gaps is a true prefix; the numbers in other logs continue it.
+  // An undamaged log is a true prefix of the sequence. The sequence numbers in other logs continue
+  // it.
   const isPrefix = log !== undefined && !log.damaged;
   const sequence = isPrefix
-    ? isNumbered ? logged : logged.toSorted((a, b) => multicastEvents[a]! - multicastEvents[b]!)
+    ? isLoggedInSeqOrder
+      ? loggedMessages
+      : loggedMessages.toSorted((a, b) => multicastEvents[a]! - multicastEvents[b]!)
     : [];
-  const others = isPrefix ? messages.filter((m) => multicastEvents[m]! < 0) : messages;
-  if (others.length === 0) return { messages: sequence, doubt: null };
-  let next = sequence.length === 0 ? first : index.seqOf(sequence.at(-1)!) + 1;
-  const known: number[] = [];
+  const unloggedMessages = isPrefix ? messages.filter((m) => multicastEvents[m]! < 0) : messages;
+  if (unloggedMessages.length === 0) return { messages: sequence, doubt: null };
+  let nextSeq = sequence.length === 0 ? firstSeq : index.seqOf(sequence.at(-1)!) + 1;
+  const continuation: number[] = [];
   let isUncertain = false;
-  for (const m of others) {
-    if (isNumbered && index.seqOf(m) === next) {
-      known.push(m);
-      next++;
+  for (const m of unloggedMessages) {
+    if (isLoggedInSeqOrder && index.seqOf(m) === nextSeq) {
+      continuation.push(m);
+      nextSeq++;
     } else isUncertain ||= deliveredBy[m]! > 0;
   }
   return {
-    messages: [...sequence, ...known],
+    messages: [...sequence, ...continuation],
     doubt: !isUncertain
       ? null
-      : isNumbered
-      ? `nobody delivered ${sender}:${next}, and no log says whether process ${sender} multicast it`
+      : isLoggedInSeqOrder
+      ? `nobody delivered ${sender}:${nextSeq}, and no log says whether process ${sender} multicast it`
       : `process ${sender} didn't number its messages in sequence`,
   };
 }

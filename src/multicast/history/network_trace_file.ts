@@ -1,5 +1,6 @@
 /**
- * The file format of a network trace: one JSON object, with a line per fault and per flight.
+ * The file format of a network trace: one JSON object, with a line per fault and per flight (one
+ * transmission of a message).
  *
  * ```json
  * {"healedAt":5000,"left":0,"faults":[
@@ -11,6 +12,9 @@
  * {"from":0,"to":2,"seq":1,"sentAt":45,"arrivedAt":49.75,"isRetransmission":true}
  * ]}
  * ```
+ *
+ * `left` is the number of omitted flights, and `fate` is a flight's outcome (`unheard`: it arrived
+ * while the receiver was down). These names are part of the format.
  *
  * Defaults are omitted: `sender` if it is `from`, `fate` if a flight arrived, `isRetransmission`
  * and `isDuplicate` if false, `end` if a fault is permanent.
@@ -45,19 +49,19 @@ const CHUNK_LENGTH = 65_536;
 export function* formatNetworkTrace(trace: NetworkTrace): Generator<string> {
   const { healedAt, left, faults, flights } = trace;
   yield `{"healedAt":${JSON.stringify(healedAt)},"left":${left},"faults":[`;
-  yield* formatList(faults, shortFault);
+  yield* formatList(faults, compactFault);
   yield `],"flights":[`;
-  yield* formatList(flights, shortFlight);
+  yield* formatList(flights, compactFlight);
   yield "]}\n";
 }
 
 function* formatList<Item>(
   items: readonly Item[],
-  shorten: (item: Item) => object,
+  compact: (item: Item) => object,
 ): Generator<string> {
   let chunk = "";
   for (const [i, item] of items.entries()) {
-    chunk += `${i === 0 ? "" : ","}\n${JSON.stringify(shorten(item))}`;
+    chunk += `${i === 0 ? "" : ","}\n${JSON.stringify(compact(item))}`;
     if (chunk.length < CHUNK_LENGTH) continue;
     yield chunk;
     chunk = "";
@@ -65,7 +69,7 @@ function* formatList<Item>(
   yield items.length === 0 ? "" : `${chunk}\n`;
 }
 
-function shortFault({ kind, process, links, at, end }: TracedFault): object {
+function compactFault({ kind, process, links, at, end }: TracedFault): object {
   return {
     kind,
     ...(process === null ? { links: links.map(({ from, to }) => [from, to]) } : { process }),
@@ -74,7 +78,7 @@ function shortFault({ kind, process, links, at, end }: TracedFault): object {
   };
 }
 
-function shortFlight(flight: Flight): object {
+function compactFlight(flight: Flight): object {
   const { from, to, sender, seq, sentAt, arrivedAt, fate } = flight;
   return {
     from,
@@ -97,8 +101,12 @@ function shortFlight(flight: Flight): object {
  */
 export function readNetworkTrace(text: string, processes: number = MAX_PROCESSES): NetworkTrace {
   const { healedAt = null, left = 0, faults = [], flights } = parseObject(text);
-  if (healedAt !== null && !isTime(healedAt)) throw invalid("The trace", "healedAt", A_TIME);
-  if (!isIntegerIn(left, 0, Number.MAX_SAFE_INTEGER)) throw invalid("The trace", "left", "a count");
+  if (healedAt !== null && !isTime(healedAt)) {
+    throw invalidField("The trace", "healedAt", EXPECTED_TIME);
+  }
+  if (!isIntegerIn(left, 0, Number.MAX_SAFE_INTEGER)) {
+    throw invalidField("The trace", "left", "a count");
+  }
   const reader = new TraceReader(processes);
   return {
     flights: reader.list("flights", flights, MAX_FLIGHTS, reader.flight)
@@ -109,14 +117,14 @@ export function readNetworkTrace(text: string, processes: number = MAX_PROCESSES
   };
 }
 
-const A_TIME = "a finite number >= 0";
+const EXPECTED_TIME = "a finite number >= 0";
 
 class TraceReader {
-  readonly #processes: number;
-  #links = 0;
+  readonly #processCount: number;
+  #linkCount = 0;
 
   constructor(processes: number) {
-    this.#processes = processes;
+    this.#processCount = processes;
   }
 
   list<Item>(
@@ -125,7 +133,7 @@ class TraceReader {
     max: number,
     read: (fields: JsonObject, location: string) => Item,
   ): Item[] {
-    if (!Array.isArray(values)) throw invalid("The trace", name, "a list");
+    if (!Array.isArray(values)) throw invalidField("The trace", name, "a list");
     if (values.length > max) throw new RangeError(`"${name}" has more than ${max} entries`);
     return values.map((value: unknown, i) => {
       const location = `Entry ${i + 1} of "${name}"`;
@@ -140,12 +148,14 @@ class TraceReader {
       if (!this.#isProcess(value)) throw this.#invalidProcess(location, name);
     }
     if (!isIntegerIn(seq, 1, MAX_SEQ)) {
-      throw invalid(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
+      throw invalidField(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
     }
-    if (!isTime(sentAt)) throw invalid(location, "sentAt", A_TIME);
-    const known = FLIGHT_FATES.find((each) => each === fate);
-    if (known === undefined) throw invalid(location, "fate", `one of ${FLIGHT_FATES.join(", ")}`);
-    const hasArrived = known === "arrived" || known === "unheard";
+    if (!isTime(sentAt)) throw invalidField(location, "sentAt", EXPECTED_TIME);
+    const knownFate = FLIGHT_FATES.find((candidate) => candidate === fate);
+    if (knownFate === undefined) {
+      throw invalidField(location, "fate", `one of ${FLIGHT_FATES.join(", ")}`);
+    }
+    const hasArrived = knownFate === "arrived" || knownFate === "unheard";
     if (hasArrived ? !(isTime(arrivedAt) && arrivedAt >= sentAt) : arrivedAt !== null) {
       throw new RangeError(`${location}: "arrivedAt" doesn't fit "sentAt" and "fate"`);
     }
@@ -156,7 +166,7 @@ class TraceReader {
       seq,
       sentAt,
       arrivedAt: arrivedAt as Millis | null,
-      fate: known,
+      fate: knownFate,
       isRetransmission: fields.isRetransmission === true,
       isDuplicate: fields.isDuplicate === true,
     };
@@ -164,47 +174,53 @@ class TraceReader {
 
   readonly fault = (fields: JsonObject, location: string): TracedFault => {
     const { kind, process = null, at, end = null } = fields;
-    const known = TRACED_FAULTS.find((each) => each === kind);
-    if (known === undefined) throw invalid(location, "kind", `one of ${TRACED_FAULTS.join(", ")}`);
-    if (!isTime(at)) throw invalid(location, "at", A_TIME);
+    const knownKind = TRACED_FAULTS.find((candidate) => candidate === kind);
+    if (knownKind === undefined) {
+      throw invalidField(location, "kind", `one of ${TRACED_FAULTS.join(", ")}`);
+    }
+    if (!isTime(at)) throw invalidField(location, "at", EXPECTED_TIME);
     if (end !== null && !(isTime(end) && end >= at)) {
-      throw invalid(location, "end", `a time >= "at"`);
+      throw invalidField(location, "end", `a time >= "at"`);
     }
     const span = { at, end };
-    if (known === "clog" || known === "partition") {
+    if (knownKind === "clog" || knownKind === "partition") {
       return {
-        kind: known,
+        kind: knownKind,
         process: null,
         links: this.#readLinks(fields.links, location),
         ...span,
       };
     }
     if (!this.#isProcess(process)) throw this.#invalidProcess(location, "process");
-    return { kind: known, process, links: [], ...span };
+    return { kind: knownKind, process, links: [], ...span };
   };
 
   #readLinks(links: unknown, location: string): TracedFault["links"] {
-    if (!Array.isArray(links)) throw invalid(location, "links", "a list");
-    this.#links += links.length;
-    if (this.#links > MAX_LINKS) throw new RangeError(`There are more than ${MAX_LINKS} links`);
+    if (!Array.isArray(links)) throw invalidField(location, "links", "a list");
+    this.#linkCount += links.length;
+    if (this.#linkCount > MAX_LINKS) throw new RangeError(`There are more than ${MAX_LINKS} links`);
     return links.map((link: unknown) => {
-      const [from, to, more] = Array.isArray(link) ? link as unknown[] : [];
-      if (!this.#isProcess(from) || !this.#isProcess(to) || more !== undefined) {
-        throw invalid(location, "links", `a list of pairs of processes below ${this.#processes}`);
+      const [from, to, extra] = Array.isArray(link) ? link as unknown[] : [];
+      if (!this.#isProcess(from) || !this.#isProcess(to) || extra !== undefined) {
+        throw invalidField(
+          location,
+          "links",
+          `a list of pairs of processes below ${this.#processCount}`,
+        );
       }
       return { from, to };
     });
   }
 
   #isProcess(value: unknown): value is ProcessId {
-    return isIntegerIn(value, 0, this.#processes - 1);
+    return isIntegerIn(value, 0, this.#processCount - 1);
   }
 
   #invalidProcess(location: string, name: string): RangeError {
-    return invalid(location, name, `the number of a process below ${this.#processes}`);
+    return invalidField(location, name, `the number of a process below ${this.#processCount}`);
   }
 }
 
-function invalid(location: string, name: string, expected: string): RangeError {
+function invalidField(location: string, name: string, expected: string): RangeError {
   return new RangeError(`${location}: "${name}" is not ${expected}`);
 }

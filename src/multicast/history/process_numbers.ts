@@ -27,34 +27,38 @@ export interface KnownGroup {
 const COLLATOR = new Intl.Collator("en", { numeric: true });
 
 /**
- * Numbers up to this multiple of the process count are indexes, and gaps are missing processes.
- * Larger numbers are identifiers, such as ports.
+ * Numbers below the process count times the factor, plus the slack, are indexes, and gaps are
+ * missing processes. Larger numbers are identifiers, such as ports.
  */
-const SPREAD = 2;
-const SPREAD_EXTRA = 8;
+const MAX_INDEX_FACTOR = 2;
+const MAX_INDEX_SLACK = 8;
 
 /**
  * Numbers the processes that the logs mention.
  *
  * @param owners The processes that have a log.
  * @param mentioned All processes, including the owners.
- * @returns null if the logs don't fit `known`.
+ * @returns null if the logs don't fit `knownGroup`.
  */
 export function numberProcesses(
   owners: ReadonlySet<ProcessKey>,
   mentioned: ReadonlySet<ProcessKey>,
-  known: KnownGroup | null = null,
+  knownGroup: KnownGroup | null = null,
 ): GroupNumbers | null {
   const keys = [...mentioned].sort((a, b) => COLLATOR.compare(`${a}`, `${b}`));
   if (keys.every((key) => typeof key === "number")) {
-    const byNumber = numberByIndex(owners as ReadonlySet<number>, keys, known?.processes ?? null);
+    const byNumber = numberByIndex(
+      owners as ReadonlySet<number>,
+      keys,
+      knownGroup?.processes ?? null,
+    );
     if (byNumber !== null) return byNumber;
-  } else if (known !== null && keys.every((key) => known.names.includes(`${key}`))) {
-    const numbers = new Map(keys.map((key) => [key, known.names.indexOf(`${key}`)]));
-    const names = known.names.map((name, process) => name ?? `${process}`);
-    return { processes: known.processes, numbers, names };
+  } else if (knownGroup !== null && keys.every((key) => knownGroup.names.includes(`${key}`))) {
+    const numbers = new Map(keys.map((key) => [key, knownGroup.names.indexOf(`${key}`)]));
+    const names = knownGroup.names.map((name, process) => name ?? `${process}`);
+    return { processes: knownGroup.processes, numbers, names };
   }
-  const processes = known?.processes ?? Math.max(1, keys.length);
+  const processes = knownGroup?.processes ?? Math.max(1, keys.length);
   if (keys.length > processes) return null;
   const numbers = new Map(keys.map((key, process) => [key, process]));
   const names = Array.from({ length: processes }, (_, process) => `${keys[process] ?? "?"}`);
@@ -65,23 +69,29 @@ export function numberProcesses(
 function numberByIndex(
   owners: ReadonlySet<number>,
   keys: readonly number[],
-  known: number | null,
+  knownCount: number | null,
 ): GroupNumbers | null {
-  const highest = keys.at(-1) ?? 0;
-  const first = keys.length === 0 || keys[0] === 0 ? 0 : 1;
-  if (known === null) {
-    if (highest >= SPREAD * keys.length + SPREAD_EXTRA) return null;
-    return offsetNumbering(first, highest + 1 - first, keys);
+  const highestKey = keys.at(-1) ?? 0;
+  const firstIndex = keys.length === 0 || keys[0] === 0 ? 0 : 1;
+  if (knownCount === null) {
+    if (highestKey >= MAX_INDEX_FACTOR * keys.length + MAX_INDEX_SLACK) return null;
+    return offsetNumbering(firstIndex, highestKey + 1 - firstIndex, keys);
   }
-  if (first === 1 && highest === known) return offsetNumbering(1, known, keys);
+  if (firstIndex === 1 && highestKey === knownCount) return offsetNumbering(1, knownCount, keys);
   // A sender may be outside the group; the integrity check reports its messages.
-  return Math.max(-1, ...owners) < known ? offsetNumbering(0, known, keys) : null;
+  return Math.max(-1, ...owners) < knownCount ? offsetNumbering(0, knownCount, keys) : null;
 }
 
-function offsetNumbering(first: number, processes: number, keys: readonly number[]): GroupNumbers {
+function offsetNumbering(
+  firstIndex: number,
+  processes: number,
+  keys: readonly number[],
+): GroupNumbers {
   return {
     processes,
-    numbers: new Map(keys.map((key) => [key, key - first])),
-    names: first === 0 ? null : Array.from({ length: processes }, (_, i) => `${i + first}`),
+    numbers: new Map(keys.map((key) => [key, key - firstIndex])),
+    names: firstIndex === 0
+      ? null
+      : Array.from({ length: processes }, (_, i) => `${i + firstIndex}`),
   };
 }

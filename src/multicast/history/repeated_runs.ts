@@ -1,6 +1,8 @@
 /**
- * Splits logs that hold several runs without marks, as `peer --log` wrote them up to version 0.1. A
- * new run shows as a process whose sequence numbers and clock both restart. Without a clock, runs
+ * Splits logs that hold several runs without start and end markers, as `peer --log` wrote them up
+ * to version 0.1. (A journal is one process's parsed log.)
+ *
+ * A new run shows as a process whose sequence numbers and clock both restart. Without a clock, runs
  * can't be distinguished from duplicated messages.
  */
 
@@ -13,41 +15,50 @@ import { DELIVER, Journal, MULTICAST } from "../../history/journal.ts";
  * to hold several runs.
  */
 export function splitRuns(journals: readonly Journal[]): Journal[][] | Journal {
-  // Versions that record views also mark their runs.
+  // Versions that record views also write run markers.
   if (journals.some(({ views }) => views.length > 0)) return [[...journals]];
-  const repeated = journals.find((journal) => !isIncreasing(journal) && isRepeated(journal)) ??
-    findRepeatedDeliveries(journals);
-  if (repeated === undefined) return [[...journals]];
+  const repeatingJournal =
+    journals.find((journal) => !hasIncreasingSeqs(journal) && repeatsOwnMessage(journal)) ??
+      findRepeatedDeliveries(journals);
+  if (repeatingJournal === undefined) return [[...journals]];
   const parts = journals.map(splitAtRestarts);
-  const runs = parts[0]!.length;
-  if (runs > 1 && parts.every((own) => own.length === runs && !own.some(isRepeated))) {
-    return Array.from({ length: runs }, (_, run) => parts.map((own) => own[run]!));
+  const runCount = parts[0]!.length;
+  if (
+    runCount > 1 &&
+    parts.every((journalParts) =>
+      journalParts.length === runCount && !journalParts.some(repeatsOwnMessage)
+    )
+  ) {
+    return Array.from(
+      { length: runCount },
+      (_, run) => parts.map((journalParts) => journalParts[run]!),
+    );
   }
-  return repeated;
+  return repeatingJournal;
 }
 
 /** Returns whether a process's own sequence numbers strictly increase. */
-function isIncreasing(journal: Journal): boolean {
+function hasIncreasingSeqs(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
-  const highest = [-1, -1, -1];
+  const highestSeqByKind = [-1, -1, -1];
   for (let i = 0; i < kind.length; i++) {
     if (sender[i] !== journal.process) continue;
-    if (seq[i]! <= highest[kind[i]!]!) return false;
-    highest[kind[i]!] = seq[i]!;
+    if (seq[i]! <= highestSeqByKind[kind[i]!]!) return false;
+    highestSeqByKind[kind[i]!] = seq[i]!;
   }
   return true;
 }
 
 /** Returns whether the process both multicast and delivered one of its own messages twice. */
-function isRepeated(journal: Journal): boolean {
+function repeatsOwnMessage(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
-  const done = [new Set<number>(), new Set<number>()];
+  const seenSeqs = [new Set<number>(), new Set<number>()];
   const hasRepeat = [false, false];
   for (let i = 0; i < kind.length; i++) {
     if (sender[i] !== journal.process || (kind[i] !== MULTICAST && kind[i] !== DELIVER)) continue;
-    const which = kind[i] === MULTICAST ? 0 : 1;
-    if (done[which]!.has(seq[i]!)) hasRepeat[which] = true;
-    done[which]!.add(seq[i]!);
+    const kindIndex = kind[i] === MULTICAST ? 0 : 1;
+    if (seenSeqs[kindIndex]!.has(seq[i]!)) hasRepeat[kindIndex] = true;
+    seenSeqs[kindIndex]!.add(seq[i]!);
   }
   return hasRepeat[0]! && hasRepeat[1]!;
 }
@@ -59,8 +70,8 @@ function isRepeated(journal: Journal): boolean {
 function findRepeatedDeliveries(journals: readonly Journal[]): Journal | undefined {
   if (journals.some((journal) => journal.columns().kind.includes(MULTICAST))) return undefined;
   const counts = journals.map(countRuns);
-  const isAlike = counts.every((count) => count > 1 && count === counts[0]);
-  return isAlike ? journals[0] : undefined;
+  const haveSameRunCount = counts.every((count) => count > 1 && count === counts[0]);
+  return haveSameRunCount ? journals[0] : undefined;
 }
 
 /**
@@ -69,21 +80,21 @@ function findRepeatedDeliveries(journals: readonly Journal[]): Journal | undefin
  */
 function countRuns(journal: Journal): number {
   const { kind, sender, seq } = journal.columns();
-  const times = new Map<number, number>();
+  const deliveryCounts = new Map<number, number>();
   let delivered = new Set<number>();
-  let runs = 1;
+  let runCount = 1;
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] !== DELIVER) continue;
     const message = sender[i]! * 2 ** 32 + seq[i]!;
-    times.set(message, (times.get(message) ?? 0) + 1);
+    deliveryCounts.set(message, (deliveryCounts.get(message) ?? 0) + 1);
     if (delivered.has(message)) {
-      runs++;
+      runCount++;
       delivered = new Set();
     }
     delivered.add(message);
   }
-  const most = times.values().reduce((a, b) => Math.max(a, b), 0);
-  return runs === most ? runs : 1;
+  const maxDeliveryCount = deliveryCounts.values().reduce((a, b) => Math.max(a, b), 0);
+  return runCount === maxDeliveryCount ? runCount : 1;
 }
 
 /** Splits a journal wherever its logical clock fails to advance. */
@@ -91,11 +102,11 @@ function splitAtRestarts(journal: Journal): Journal[] {
   const columns = journal.columns();
   const { kind, time } = columns;
   const starts = [0];
-  let last = -1;
+  let lastTime = -1;
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] === DELIVER || Number.isNaN(time[i]!)) continue;
-    if (time[i]! <= last) starts.push(i);
-    last = time[i]!;
+    if (time[i]! <= lastTime) starts.push(i);
+    lastTime = time[i]!;
   }
   return starts.map((start, part) => {
     const end = starts[part + 1] ?? kind.length;

@@ -19,9 +19,9 @@ const MAX_PATHS = 50 * 49;
 export interface RunNotes {
   /** The intended number of messages per sender; null if unknown. */
   readonly messagesPerPeer: number | null;
-  /** The number of senders, which are the first processes; null for all. */
+  /** The number of processes that multicast, starting from process 0; null if all do. */
   readonly senders: number | null;
-  /** Whether processes multicast as fast as they could. */
+  /** Whether processes multicast as fast as they could, without pauses. */
   readonly isUnpaced: boolean;
   /** Indexed by process number; null where unknown. */
   readonly names: readonly (string | null)[];
@@ -59,37 +59,37 @@ export function readRunNotes(
   processes: number,
 ): RunNotes {
   const { command = metadata.replay, datagrams, bytes, isUnpaced } = metadata;
-  const senders = whole(metadata.senders, processes - 1);
+  const senders = readCount(metadata.senders, processes - 1);
   return {
-    messagesPerPeer: whole(metadata.messagesPerPeer, MAX_MESSAGES),
+    messagesPerPeer: readCount(metadata.messagesPerPeer, MAX_MESSAGES),
     senders: senders === 0 ? null : senders,
     isUnpaced: isUnpaced === true,
-    names: texts(metadata.names, processes),
-    regions: texts(metadata.regions, processes),
-    delaysMs: delays(metadata.delaysMs, processes),
-    datagrams: whole(datagrams, Number.MAX_SAFE_INTEGER),
-    bytes: whole(bytes, Number.MAX_SAFE_INTEGER),
+    names: readNames(metadata.names, processes),
+    regions: readNames(metadata.regions, processes),
+    delaysMs: readDelays(metadata.delaysMs, processes),
+    datagrams: readCount(datagrams, Number.MAX_SAFE_INTEGER),
+    bytes: readCount(bytes, Number.MAX_SAFE_INTEGER),
     clockJumpMs: isTime(metadata.clockJumpMs) ? metadata.clockJumpMs : null,
-    overflowed: whole(metadata.overflowed, Number.MAX_SAFE_INTEGER),
-    paths: paths(metadata.paths, processes),
-    busyRates: busyRates(metadata.busyRates, processes),
-    corrupted: corrupted(metadata.corrupted, processes),
-    ended: list(metadata.ended, processes)
-      .flatMap((process) => whole(process, processes - 1) ?? []),
-    problems: list(metadata.problems, processes)
-      .flatMap((problem) => text(problem, MAX_FACT_LENGTH) ?? []),
-    version: text(metadata.version, MAX_NAME_LENGTH),
+    overflowed: readCount(metadata.overflowed, Number.MAX_SAFE_INTEGER),
+    paths: readPaths(metadata.paths, processes),
+    busyRates: readBusyRates(metadata.busyRates, processes),
+    corrupted: readCorruptedCounts(metadata.corrupted, processes),
+    ended: readList(metadata.ended, processes)
+      .flatMap((process) => readCount(process, processes - 1) ?? []),
+    problems: readList(metadata.problems, processes)
+      .flatMap((problem) => readText(problem, MAX_FACT_LENGTH) ?? []),
+    version: readText(metadata.version, MAX_NAME_LENGTH),
     command: isCommand(command) ? command : null,
-    facts: facts(metadata.facts),
+    facts: readFacts(metadata.facts),
   };
 }
 
-function whole(value: unknown, max: number): number | null {
+function readCount(value: unknown, max: number): number | null {
   return isIntegerIn(value, 0, max) ? value : null;
 }
 
 /** Accepts a string without line breaks or other control characters. */
-function text(value: unknown, maxLength: number): string | null {
+function readText(value: unknown, maxLength: number): string | null {
   return typeof value === "string" && value !== "" && value.length <= maxLength &&
       !/[\p{Cc}\u2028\u2029]/u.test(value)
     ? value
@@ -97,31 +97,31 @@ function text(value: unknown, maxLength: number): string | null {
 }
 
 /** Accepts one string per process. */
-function texts(value: unknown, processes: number): (string | null)[] {
+function readNames(value: unknown, processes: number): (string | null)[] {
   const list: readonly unknown[] = Array.isArray(value) && value.length === processes ? value : [];
-  return list.map((name) => text(name, MAX_NAME_LENGTH));
+  return list.map((name) => readText(name, MAX_NAME_LENGTH));
 }
 
-function delays(value: unknown, processes: number): LinkDelays | null {
+function readDelays(value: unknown, processes: number): LinkDelays | null {
   const isDelay = (delay: unknown) => delay === null || isTime(delay);
   const isRow = (row: unknown) =>
     Array.isArray(row) && row.length === processes && row.every(isDelay);
   return Array.isArray(value) && value.length === processes && value.every(isRow) ? value : null;
 }
 
-function paths(value: unknown, processes: number): RunPath[] {
-  return list(value, MAX_PATHS).flatMap((path) => {
+function readPaths(value: unknown, processes: number): RunPath[] {
+  return readList(value, MAX_PATHS).flatMap((path) => {
     if (!isObject(path)) return [];
     const { from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy } = path;
     const isPath = isIntegerIn(from, 0, processes - 1) && isIntegerIn(to, 0, processes - 1) &&
       (roundTripMs === null || isTime(roundTripMs)) && isTime(bytesPerSecond) && isRate(lostRate) &&
-      isIntegerIn(datagramBytes, 0, Number.MAX_SAFE_INTEGER) && isLimit(limitedBy);
+      isIntegerIn(datagramBytes, 0, Number.MAX_SAFE_INTEGER) && isPathLimit(limitedBy);
     if (!isPath) return [];
     return [{ from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy }];
   });
 }
 
-function isLimit(value: unknown): value is PathLimit {
+function isPathLimit(value: unknown): value is PathLimit {
   return (PATH_LIMITS as readonly unknown[]).includes(value);
 }
 
@@ -129,36 +129,36 @@ function isRate(value: unknown): value is number {
   return isTime(value) && value <= 1;
 }
 
-function busyRates(value: unknown, processes: number): (number | null)[] {
-  const rates = list(value, processes);
+function readBusyRates(value: unknown, processes: number): (number | null)[] {
+  const rates = readList(value, processes);
   return rates.length === processes ? rates.map((rate) => isRate(rate) ? rate : null) : [];
 }
 
 /** Returns the first `max` elements, or an empty list if the value isn't an array. */
-function list(value: unknown, max: number): unknown[] {
+function readList(value: unknown, max: number): unknown[] {
   return Array.isArray(value) ? value.slice(0, max) : [];
 }
 
-function corrupted(value: unknown, processes: number): (readonly [ProcessId, number])[] {
-  return list(value, processes).flatMap((entry) => {
+function readCorruptedCounts(value: unknown, processes: number): (readonly [ProcessId, number])[] {
+  return readList(value, processes).flatMap((entry) => {
     const [process, count] = Array.isArray(entry) ? entry : [];
-    const known = whole(process, processes - 1);
-    const counted = whole(count, Number.MAX_SAFE_INTEGER);
-    return known === null || !counted ? [] : [[known, counted] as const];
+    const processId = readCount(process, processes - 1);
+    const corruptedCount = readCount(count, Number.MAX_SAFE_INTEGER);
+    return processId === null || !corruptedCount ? [] : [[processId, corruptedCount] as const];
   });
 }
 
 /** Users will run this command, so accept only a single mpcomm invocation without shell syntax. */
 function isCommand(value: unknown): value is string {
-  return text(value, MAX_COMMAND_LENGTH) !== null &&
+  return readText(value, MAX_COMMAND_LENGTH) !== null &&
     /^mpcomm( ([\w@%+=:,./-]+|('[^']*'|\\')+))*$/.test(value as string);
 }
 
-function facts(value: unknown): (readonly [string, string])[] {
-  return list(value, MAX_FACTS).flatMap((fact) => {
+function readFacts(value: unknown): (readonly [string, string])[] {
+  return readList(value, MAX_FACTS).flatMap((fact) => {
     if (!Array.isArray(fact) || fact.length !== 2) return [];
-    const name = text(fact[0], MAX_NAME_LENGTH);
-    const content = text(fact[1], MAX_FACT_LENGTH);
+    const name = readText(fact[0], MAX_NAME_LENGTH);
+    const content = readText(fact[1], MAX_FACT_LENGTH);
     return name === null || content === null ? [] : [[name, content] as const];
   });
 }

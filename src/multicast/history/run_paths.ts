@@ -1,4 +1,4 @@
-/** Combines the senders' and receivers' measurements into the paths of a run. */
+/** Combines the senders' and receivers' measurements into the network paths of a run. */
 
 import {
   BUSY_RATE,
@@ -19,16 +19,16 @@ export interface PathEnd {
   readonly paths?: readonly Omit<RunPath, "from">[];
   /** Datagrams dropped because the process was too busy to read them. */
   readonly dropped?: number;
-  /** The share of the time in which the process was busy. */
+  /** The fraction of the time in which the process was busy. */
   readonly busyRate?: number;
 }
 
 /** How well a process kept up with incoming traffic. */
 export interface Receiver {
   readonly busyRate: number;
-  /** The share of arriving datagrams that overflowed its buffer. */
+  /** The fraction of arriving datagrams that overflowed its buffer. */
   readonly droppedRate: number;
-  /** The share of segments lost on the way to the process or in its buffer. */
+  /** The fraction of segments lost on the way to the process or in its buffer. */
   readonly lostRate: number;
 }
 
@@ -42,8 +42,8 @@ export function findBottleneck(
   { busyRate, droppedRate, lostRate }: Receiver,
 ): PathLimit {
   if (limitedBy !== "path") return limitedBy;
-  const isFull = droppedRate > 0 && droppedRate >= lostRate / 2;
-  return busyRate >= BUSY_RATE || isFull ? "receiver" : "path";
+  const isBufferFull = droppedRate > 0 && droppedRate >= lostRate / 2;
+  return busyRate >= BUSY_RATE || isBufferFull ? "receiver" : "path";
 }
 
 /** The maximum number of reported paths: a full mesh of 50 processes. */
@@ -53,17 +53,21 @@ const MAX_PATHS = 50 * 49;
 const MIN_RATE_SHARE = 1 / 100;
 
 /** Returns the paths that carried multicasts, bottlenecks first. */
-export function combinePaths(ends: readonly PathEnd[], processes: number): RunPath[] {
-  const receivers = new Map(ends.map((end) => [end.process, estimateReceiver(end, ends)]));
-  const paths = ends.flatMap(({ process: from, paths = [] }) =>
-    paths.filter(({ to }) => to !== from && to < processes).map((path): RunPath => {
+export function combinePaths(measurements: readonly PathEnd[], processCount: number): RunPath[] {
+  const receivers = new Map(
+    measurements.map((
+      measurement,
+    ) => [measurement.process, estimateReceiverLoad(measurement, measurements)]),
+  );
+  const paths = measurements.flatMap(({ process: from, paths = [] }) =>
+    paths.filter(({ to }) => to !== from && to < processCount).map((path): RunPath => {
       const receiver = receivers.get(path.to);
       const limitedBy = receiver ? findBottleneck(path.limitedBy, receiver) : path.limitedBy;
       return { from, ...roundPath(path), limitedBy };
     })
   );
-  const most = Math.max(...paths.map(({ bytesPerSecond }) => bytesPerSecond));
-  return paths.filter(({ bytesPerSecond }) => bytesPerSecond >= MIN_RATE_SHARE * most).sort((
+  const highestRate = Math.max(...paths.map(({ bytesPerSecond }) => bytesPerSecond));
+  return paths.filter(({ bytesPerSecond }) => bytesPerSecond >= MIN_RATE_SHARE * highestRate).sort((
     a,
     b,
   ) =>
@@ -73,14 +77,20 @@ export function combinePaths(ends: readonly PathEnd[], processes: number): RunPa
 }
 
 /** Estimates a receiver's load, assuming that each process sends about equally to all others. */
-function estimateReceiver(
+function estimateReceiverLoad(
   { process, dropped = 0, busyRate = 0 }: PathEnd,
-  ends: readonly PathEnd[],
+  measurements: readonly PathEnd[],
 ): Receiver {
-  const others = ends.filter((end) => end.process !== process);
-  const sent = sumBy(others, ({ datagrams }) => datagrams);
-  const arrivals = Math.max(1, dropped, sent / Math.max(1, others.length));
-  const paths = others.flatMap((end) => end.paths?.filter(({ to }) => to === process) ?? []);
-  const lost = sumBy(paths, ({ lostRate }) => lostRate);
-  return { busyRate, droppedRate: dropped / arrivals, lostRate: lost / Math.max(1, paths.length) };
+  const senders = measurements.filter((measurement) => measurement.process !== process);
+  const sentCount = sumBy(senders, ({ datagrams }) => datagrams);
+  const arrivals = Math.max(1, dropped, sentCount / Math.max(1, senders.length));
+  const paths = senders.flatMap((measurement) =>
+    measurement.paths?.filter(({ to }) => to === process) ?? []
+  );
+  const totalLossRate = sumBy(paths, ({ lostRate }) => lostRate);
+  return {
+    busyRate,
+    droppedRate: dropped / arrivals,
+    lostRate: totalLossRate / Math.max(1, paths.length),
+  };
 }

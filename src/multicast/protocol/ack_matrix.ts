@@ -10,29 +10,29 @@ import type { ProcessId } from "../../base/process.ts";
 
 export class AckMatrix {
   readonly #self: ProcessId;
-  readonly #size: number;
+  readonly #groupSize: number;
   /** `#rows[q][p]`: q is known to have all of p's segments up to this one. Never decreases. */
   readonly #rows: Uint32Array[];
   /**
-   * All of q's multicasts with a timestamp up to `#past[q]` have been received, and its later ones
-   * will have higher timestamps. Never decreases.
+   * All of q's multicasts with a timestamp up to `#completeTimes[q]` have been received, and its
+   * later ones will have higher timestamps. Never decreases.
    */
-  readonly #past: Float64Array;
+  readonly #completeTimes: Float64Array;
   /**
-   * A clock that can't be applied to `#past` yet, because some of q's segments up to
-   * `#pendingSent[q]` are missing. The total order relies on FIFO channels.
+   * A clock of q that can't be applied to `#completeTimes` yet, because some of q's segments up to
+   * `#pendingSeq[q]` are missing. The total order relies on FIFO channels.
    */
-  readonly #pendingSent: Float64Array;
+  readonly #pendingSeq: Float64Array;
   readonly #pendingClock: Float64Array;
 
-  constructor(self: ProcessId, size: number) {
+  constructor(self: ProcessId, groupSize: number) {
     this.#self = self;
-    this.#size = size;
-    this.#rows = Array.from({ length: size }, () => new Uint32Array(size));
-    this.#past = new Float64Array(size);
-    this.#past[self] = Infinity;
-    this.#pendingSent = new Float64Array(size);
-    this.#pendingClock = new Float64Array(size);
+    this.#groupSize = groupSize;
+    this.#rows = Array.from({ length: groupSize }, () => new Uint32Array(groupSize));
+    this.#completeTimes = new Float64Array(groupSize);
+    this.#completeTimes[self] = Infinity;
+    this.#pendingSeq = new Float64Array(groupSize);
+    this.#pendingClock = new Float64Array(groupSize);
   }
 
   /** This process's own row, which every frame carries. */
@@ -46,7 +46,7 @@ export class AckMatrix {
   accept(sender: ProcessId, seq: number, time: number): void {
     this.#rows[this.#self]![sender] = seq;
     this.#rows[sender]![sender] = seq;
-    if (time > this.#past[sender]!) this.#past[sender] = time;
+    if (time > this.#completeTimes[sender]!) this.#completeTimes[sender] = time;
   }
 
   /** Records that this process has multicast segment `seq`. */
@@ -55,31 +55,31 @@ export class AckMatrix {
   }
 
   /**
-   * Merges a frame's acknowledgements, latest segment (`sent`) and clock. Returns whether any of
-   * them is new.
+   * Merges a frame's acknowledgements, latest segment number and clock. Returns whether any of them
+   * is new.
    */
-  merge(from: ProcessId, acks: Uint32Array, sent: number, clock: number): boolean {
+  merge(from: ProcessId, acks: Uint32Array, sentSeq: number, clock: number): boolean {
     const row = this.#rows[from]!;
-    let isNew = clock > this.#past[from]! && clock > this.#pendingClock[from]!;
+    let isNew = clock > this.#completeTimes[from]! && clock > this.#pendingClock[from]!;
     for (let p = 0; p < row.length; p++) {
       if (acks[p]! <= row[p]!) continue;
       row[p] = acks[p]!;
       isNew = true;
     }
-    if (sent >= this.#pendingSent[from]! && clock > this.#pendingClock[from]!) {
-      this.#pendingSent[from] = sent;
+    if (sentSeq >= this.#pendingSeq[from]! && clock > this.#pendingClock[from]!) {
+      this.#pendingSeq[from] = sentSeq;
       this.#pendingClock[from] = clock;
-    } else if (sent <= this.own[from]! && clock > this.#past[from]!) {
-      this.#past[from] = clock;
+    } else if (sentSeq <= this.own[from]! && clock > this.#completeTimes[from]!) {
+      this.#completeTimes[from] = clock;
     }
     return isNew;
   }
 
-  /** Applies the pending clock of `from` if all segments before it have now been received. */
+  /** Applies the pending clock of `from` once all segments sent before it have arrived. */
   applyPendingClock(from: ProcessId): void {
     const clock = this.#pendingClock[from]!;
-    if (clock > this.#past[from]! && this.#pendingSent[from]! <= this.own[from]!) {
-      this.#past[from] = clock;
+    if (clock > this.#completeTimes[from]! && this.#pendingSeq[from]! <= this.own[from]!) {
+      this.#completeTimes[from] = clock;
     }
   }
 
@@ -90,11 +90,11 @@ export class AckMatrix {
 
   /** Returns p's last stable segment: every member is known to have it and all before it. */
   stable(p: ProcessId): number {
-    let stable = Infinity;
-    for (let q = 0; q < this.#size; q++) {
-      if (q !== p && this.#rows[q]![p]! < stable) stable = this.#rows[q]![p]!;
+    let lowestSeq = Infinity;
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (q !== p && this.#rows[q]![p]! < lowestSeq) lowestSeq = this.#rows[q]![p]!;
     }
-    return stable === Infinity ? this.#rows[p]![p]! : stable;
+    return lowestSeq === Infinity ? this.#rows[p]![p]! : lowestSeq;
   }
 
   /**
@@ -102,13 +102,13 @@ export class AckMatrix {
    * either member may continue alone, so both must have it.
    */
   safe(p: ProcessId): number {
-    const held = Uint32Array.from(this.#rows, (row) => row[p]!).sort();
-    return held[this.#size === 2 ? 0 : Math.floor(this.#size / 2)]!;
+    const sortedSeqs = Uint32Array.from(this.#rows, (row) => row[p]!).sort();
+    return sortedSeqs[this.#groupSize === 2 ? 0 : Math.floor(this.#groupSize / 2)]!;
   }
 
   /** Returns the last segment of p that any member is known to have. */
   highestKnown(p: ProcessId): number {
-    return this.#rows.reduce((most, row) => Math.max(most, row[p]!), 0);
+    return this.#rows.reduce((highest, row) => Math.max(highest, row[p]!), 0);
   }
 
   /** Returns the last segment of p that q has acknowledged. */
@@ -118,15 +118,18 @@ export class AckMatrix {
 
   /** Whether all of q's multicasts with a timestamp up to `time` have been received. */
   isPast(q: ProcessId, time: number): boolean {
-    return this.#past[q]! >= time;
+    return this.#completeTimes[q]! >= time;
   }
 
-  /** Returns the latest time that every member is past; Infinity for a group of one. */
+  /**
+   * Returns the latest time up to which all members' multicasts have been received; Infinity for a
+   * group of one.
+   */
   allPast(): number {
-    let past = Infinity;
-    for (let q = 0; q < this.#size; q++) {
-      if (this.#past[q]! < past) past = this.#past[q]!;
+    let minTime = Infinity;
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (this.#completeTimes[q]! < minTime) minTime = this.#completeTimes[q]!;
     }
-    return past;
+    return minTime;
   }
 }

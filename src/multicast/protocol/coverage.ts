@@ -24,10 +24,10 @@ export const TRANSPORT_COVERAGE = {
   ),
   // Congestion control.
   windowShrunk: new CoveragePoint("a loss made the window smaller"),
-  windowGrew: new CoveragePoint("the window grew beyond its share"),
+  windowGrew: new CoveragePoint("the window grew beyond its share of the receive buffer"),
   // The handshake.
   helloRepeated: new CoveragePoint("a hello was repeated"),
-  dataAsHello: new CoveragePoint("data came from a process whose hello was lost"),
+  dataAsHello: new CoveragePoint("data arrived from a process whose hello was lost"),
 } as const satisfies Readonly<Record<string, CoveragePoint>>;
 
 /** Limits of a receiver's buffers. */
@@ -61,9 +61,9 @@ export const ORDER_COVERAGE = {
  * the reliable transport, and in FIFO order nothing is held back.
  */
 export function requiredCoverage(order: Order): CoveragePoint[] {
-  const { windowShrunk, ...always } = TRANSPORT_COVERAGE;
+  const { windowShrunk, ...commonPoints } = TRANSPORT_COVERAGE;
   return [
-    ...Object.values(always),
+    ...Object.values(commonPoints),
     ...(order === "none" ? [] : [windowShrunk, BUFFER_COVERAGE.beyondAhead]),
     ...(order === "none" || order === "fifo"
       ? []

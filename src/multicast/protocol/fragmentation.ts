@@ -41,11 +41,11 @@ export class Reassembler {
 }
 
 export function concatBytes(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
-  const whole = new Uint8Array(sizeBytes);
+  const result = new Uint8Array(sizeBytes);
   let offset = 0;
   for (const part of parts) {
-    whole.set(part, offset);
+    result.set(part, offset);
     offset += part.length;
   }
-  return whole;
+  return result;
 }

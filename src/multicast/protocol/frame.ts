@@ -20,7 +20,7 @@ export const FrameKind = {
   pace: 4,
   /** Forward error correction. */
   parity: 5,
-  /** The fraction of the addressee's datagrams that are lost. */
+  /** Reports the fraction of the addressee's datagrams that were lost. */
   lost: 6,
 } as const;
 
@@ -31,7 +31,10 @@ export const PATH_KINDS: readonly number[] = [FrameKind.size, FrameKind.pace, Fr
 export const FrameFlag = {
   /** The receiver must reply immediately with a frame of the same kind. */
   replyRequested: 1,
-  /** hello: the sender has heard from every member. data: it has delivered every stop marker. */
+  /**
+   * In a hello: the sender has heard from every member. In a data frame: the sender has delivered
+   * every stop marker.
+   */
   done: 2,
 } as const;
 
@@ -63,25 +66,26 @@ export const POSITION_BYTES = 8;
 /** The maximum number of positions in one `order` segment. */
 export const MAX_POSITIONS = 32;
 
-/** Whether a segment of this kind may have this payload in a group of `size` processes. */
-export function isValidPayload(kind: number, payload: Uint8Array, size: number): boolean {
+/** Whether a segment of this kind may have this payload. */
+export function isValidPayload(kind: number, payload: Uint8Array, groupSize: number): boolean {
   if (kind < SegmentKind.stop) return true;
   const length = payload.length;
   if (kind === SegmentKind.stop) return length === 4;
   if (length === 0 || length > MAX_POSITIONS * POSITION_BYTES) return false;
   if (length % POSITION_BYTES !== 0) return false;
-  for (let at = 0; at < length; at += POSITION_BYTES) {
+  for (let offset = 0; offset < length; offset += POSITION_BYTES) {
     // The process number, decoded by hand because a DataView would dominate the cost.
-    const word = (payload[at]! << 24) | (payload[at + 1]! << 16) | (payload[at + 2]! << 8) |
-      payload[at + 3]!;
-    if (word >>> 0 >= size) return false;
+    const processId = (payload[offset]! << 24) | (payload[offset + 1]! << 16) |
+      (payload[offset + 2]! << 8) |
+      payload[offset + 3]!;
+    if (processId >>> 0 >= groupSize) return false;
   }
   return true;
 }
 
 /**
- * The highest logical time accepted from the wire. A million ticks a second for eight years stay
- * below it; a forged stamp near 2^53 is rejected.
+ * The highest logical time accepted from the wire. It allows a million ticks a second for eight
+ * years, but rejects a forged timestamp near 2^53.
  */
 export const MAX_TIME = 2 ** 48 - 1;
 
@@ -105,13 +109,13 @@ export const PROCESS_PHASES = ["handshake", "running", "waiting", "finished"] as
  */
 export type ProcessPhase = (typeof PROCESS_PHASES)[number];
 
-/** The maximum number of fragments in a best-effort message. */
+/** The maximum number of fragments per best-effort message. */
 export const MAX_FRAGMENTS = 16_384;
 
 /** The maximum number of data datagrams, and of parity datagrams, in one FEC stripe. */
 export const MAX_STRIPE_DATAGRAMS = 32;
 
-/** The maximum number of gaps in one frame. The rest go into the next frame. */
+/** Further gaps go into the next frame. */
 export const MAX_GAPS = 64;
 
 /** A reusable frame. The comment on each field starts with the frame kind that uses it. */
@@ -122,7 +126,7 @@ export class Frame {
 
   /** hello: the sender's clock, to be echoed. */
   at: Millis = 0;
-  /** hello: the `at` being answered, or -1. */
+  /** hello: the `sentAt` of the hello being answered, or -1. */
   echo: Millis = -1;
 
   /** data: the logical clock when the frame was sent. The sender's later timestamps are higher. */
@@ -156,14 +160,14 @@ export class Frame {
   /** best-effort: the number of fragments in the message. */
   fragments = 1;
 
-  /** size: the process that has to reply, and the size of the probe. */
+  /** mtuProbe: the process that has to reply, and the size of the probe. */
   probed: ProcessId = 0;
   probedBytes = 0;
 
-  /** pace: the rate limit. */
+  /** rateLimit: the limit. */
   bytesPerSecond = 0;
 
-  /** lost: the fraction of datagrams lost. */
+  /** lossReport: the fraction of datagrams lost. */
   lostRate = 0;
 
   /** parity: its index within the stripe. */
@@ -176,9 +180,8 @@ export class Frame {
   /** The maximum datagram size for this frame; 0 for the base size, which every path carries. */
   datagramBytes = 0;
 
-  /** @param size The number of processes in the group. */
-  constructor(size: number) {
-    this.acks = new Uint32Array(size);
+  constructor(groupSize: number) {
+    this.acks = new Uint32Array(groupSize);
   }
 
   /** Removes all segments and gaps. */

@@ -21,68 +21,68 @@ export class Handshake {
   readonly #self: ProcessId;
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
-  readonly #heard: boolean[];
+  readonly #hasHeardFrom: boolean[];
   /** Whether each process has reported that it has heard from all. */
-  readonly #ready: boolean[];
-  #heardAll = false;
-  #done = false;
+  readonly #isPeerReady: boolean[];
+  #hasHeardFromAll = false;
+  #isDone = false;
   readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
   #retryAt = -Infinity;
 
   /** @param isDone Skips the handshake, because all processes are known to be running. */
-  constructor(self: ProcessId, size: number, outbox: FrameOutbox, isDone = false) {
+  constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox, isDone = false) {
     this.#self = self;
     this.#outbox = outbox;
-    this.#frame = new Frame(size);
+    this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.hello;
     this.#frame.from = self;
-    this.#heard = new Array(size).fill(isDone);
-    this.#ready = new Array(size).fill(isDone);
-    this.#heard[self] = this.#ready[self] = true;
-    this.#update();
+    this.#hasHeardFrom = new Array(groupSize).fill(isDone);
+    this.#isPeerReady = new Array(groupSize).fill(isDone);
+    this.#hasHeardFrom[self] = this.#isPeerReady[self] = true;
+    this.#updateProgress();
   }
 
   /** Whether every process has heard from every other. */
   get done(): boolean {
-    return this.#done;
+    return this.#isDone;
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return this.#done ? Infinity : this.#retryAt;
+    return this.#isDone ? Infinity : this.#retryAt;
   }
 
   /** The processes not yet heard from or, if there are none, those that haven't heard from all. */
   get awaited(): ProcessId[] {
-    const unheard = this.#heard.flatMap((heard, p) => heard ? [] : [p]);
-    return unheard.length > 0 ? unheard : this.#unready();
+    const silentProcesses = this.#hasHeardFrom.flatMap((hasHeard, p) => hasHeard ? [] : [p]);
+    return silentProcesses.length > 0 ? silentProcesses : this.#unreadyProcesses();
   }
 
-  /** Handles a hello. Returns the round-trip time that it measures, or -1. */
+  /** Handles a hello. Returns the round-trip time if the hello is a reply, and otherwise -1. */
   receive(frame: Frame, now: Millis): Millis {
     const { from, flags, at, echo } = frame;
-    this.#heard[from] = true;
-    if (flags & FrameFlag.done) this.#ready[from] = true;
-    const heardAllBefore = this.#heardAll;
-    this.#update();
+    this.#hasHeardFrom[from] = true;
+    if (flags & FrameFlag.done) this.#isPeerReady[from] = true;
+    const hadHeardFromAll = this.#hasHeardFromAll;
+    this.#updateProgress();
     if (flags & FrameFlag.replyRequested) this.#sendHello(from, false, now, at);
-    if (this.#heardAll && !heardAllBefore) this.#helloToAll(now);
+    if (this.#hasHeardFromAll && !hadHeardFromAll) this.#sendHelloToAll(now);
     return echo >= 0 && echo <= now ? now - echo : -1;
   }
 
   /** Records a data frame, which shows that its sender has finished the handshake. */
   receiveData(from: ProcessId): void {
-    if (this.#done) return;
-    if (!this.#ready[from]) TRANSPORT_COVERAGE.dataAsHello.hit();
-    this.#heard[from] = this.#ready[from] = true;
-    this.#update();
+    if (this.#isDone) return;
+    if (!this.#isPeerReady[from]) TRANSPORT_COVERAGE.dataAsHello.hit();
+    this.#hasHeardFrom[from] = this.#isPeerReady[from] = true;
+    this.#updateProgress();
   }
 
   /** Repeats the hello to the processes that haven't answered. */
   tick(now: Millis): void {
-    if (this.#done || now < this.#retryAt) return;
+    if (this.#isDone || now < this.#retryAt) return;
     if (this.#backoff.delayMs > FIRST_RETRY_MS) TRANSPORT_COVERAGE.helloRepeated.hit();
-    this.#helloToAwaited(now);
+    this.#sendHelloToAwaited(now);
   }
 
   /** Sends q a hello to measure the round-trip time. */
@@ -91,38 +91,40 @@ export class Handshake {
   }
 
   pingAll(now: Millis): void {
-    for (let q = 0; q < this.#ready.length; q++) this.ping(q, now);
+    for (let q = 0; q < this.#isPeerReady.length; q++) this.ping(q, now);
   }
 
-  /** Processes that are already ready also wait for this one's `done` flag. */
-  #helloToAll(now: Millis): void {
-    for (let q = 0; q < this.#ready.length; q++) this.#sendHello(q, !this.#ready[q], now, -1);
+  /** Includes the processes that are already ready, since they wait for this one's `done` flag. */
+  #sendHelloToAll(now: Millis): void {
+    for (let q = 0; q < this.#isPeerReady.length; q++) {
+      this.#sendHello(q, !this.#isPeerReady[q], now, -1);
+    }
   }
 
   /**
    * Only the awaited processes get retries. A late process sends its own hellos and is answered, so
    * the others needn't exchange any while they wait for it.
    */
-  #helloToAwaited(now: Millis): void {
+  #sendHelloToAwaited(now: Millis): void {
     for (const q of this.awaited) this.#sendHello(q, true, now, -1);
     this.#retryAt = now + this.#backoff.next();
   }
 
-  #unready(): ProcessId[] {
-    return this.#ready.flatMap((ready, p) => ready ? [] : [p]);
+  #unreadyProcesses(): ProcessId[] {
+    return this.#isPeerReady.flatMap((isReady, p) => isReady ? [] : [p]);
   }
 
   #sendHello(to: ProcessId, replyRequested: boolean, now: Millis, echo: Millis): void {
     if (to === this.#self) return;
-    this.#frame.flags = (this.#heardAll ? FrameFlag.done : 0) |
+    this.#frame.flags = (this.#hasHeardFromAll ? FrameFlag.done : 0) |
       (replyRequested ? FrameFlag.replyRequested : 0);
     this.#frame.at = now;
     this.#frame.echo = echo;
     this.#outbox.send(to, this.#frame);
   }
 
-  #update(): void {
-    this.#heardAll = this.#heard.every(Boolean);
-    this.#done = this.#heardAll && this.#ready.every(Boolean);
+  #updateProgress(): void {
+    this.#hasHeardFromAll = this.#hasHeardFrom.every(Boolean);
+    this.#isDone = this.#hasHeardFromAll && this.#isPeerReady.every(Boolean);
   }
 }

@@ -32,7 +32,6 @@ export interface GroupLimits {
   readonly dedupWindow: number;
 }
 
-/** The defaults. */
 export const GROUP_LIMITS: GroupLimits = Object.freeze({
   holdbackLimit: 32_768,
   reorderLimit: 16_384,

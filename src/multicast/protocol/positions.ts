@@ -30,14 +30,14 @@ export function positionCount(payload: Uint8Array): number {
 
 /** The process of position `i`. */
 export function processAt(payload: Uint8Array, i: number): ProcessId {
-  return uint32(payload, i * POSITION_BYTES);
+  return readUint32(payload, i * POSITION_BYTES);
 }
 
 /** The segment number of position `i`. */
 export function seqAt(payload: Uint8Array, i: number): number {
-  return uint32(payload, i * POSITION_BYTES + 4);
+  return readUint32(payload, i * POSITION_BYTES + 4);
 }
 
-function uint32(bytes: Uint8Array, at: number): number {
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(at);
+function readUint32(bytes: Uint8Array, offset: number): number {
+  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(offset);
 }

@@ -5,7 +5,7 @@
  */
 
 /** Replaces a settled payload, so that its memory is freed before the array is compacted. */
-const SETTLED = new Uint8Array(0);
+const SETTLED_PLACEHOLDER = new Uint8Array(0);
 
 /** Messages are numbered from 1. Invariant: `#removedCount <= settledCount <= #takenCount <= count`. */
 export class SendQueue {
@@ -60,23 +60,23 @@ export class SendQueue {
     this.#takenCount--;
   }
 
-  /** Settles the messages up to number `last`. If that is beyond `count`, the numbering skips ahead. */
-  settle(last: number): void {
-    if (last <= this.#settledCount) return;
-    const lastQueued = Math.min(last, this.count);
-    while (this.#takenCount < lastQueued) this.take();
-    for (let i = this.#settledCount; i < lastQueued; i++) {
-      this.#payloads[i - this.#removedCount] = SETTLED;
+  /** Settles the messages up to `lastSeq`. If that is beyond `count`, the numbering skips ahead. */
+  settle(lastSeq: number): void {
+    if (lastSeq <= this.#settledCount) return;
+    const lastQueuedSeq = Math.min(lastSeq, this.count);
+    while (this.#takenCount < lastQueuedSeq) this.take();
+    for (let i = this.#settledCount; i < lastQueuedSeq; i++) {
+      this.#payloads[i - this.#removedCount] = SETTLED_PLACEHOLDER;
     }
-    this.#settledCount = last;
-    this.#takenCount = Math.max(this.#takenCount, last);
-    const removable = last - this.#removedCount;
-    if (2 * removable < this.#payloads.length) return;
-    this.#payloads.splice(0, removable);
-    this.#removedCount = last;
+    this.#settledCount = lastSeq;
+    this.#takenCount = Math.max(this.#takenCount, lastSeq);
+    const removableCount = lastSeq - this.#removedCount;
+    if (2 * removableCount < this.#payloads.length) return;
+    this.#payloads.splice(0, removableCount);
+    this.#removedCount = lastSeq;
   }
 
-  /** Makes the messages in flight wait again. */
+  /** Moves the messages in flight back to waiting. */
   rewind(): void {
     while (this.#takenCount > this.#settledCount) {
       this.#waitingBytes += this.#payloads[--this.#takenCount - this.#removedCount]!.length;
@@ -87,8 +87,8 @@ export class SendQueue {
   requeue(payloads: readonly Uint8Array[]): void {
     if (payloads.length === 0) return;
     this.rewind();
-    const unsettled = this.#payloads.slice(this.#settledCount - this.#removedCount);
-    this.#payloads = [...payloads, ...unsettled];
+    const unsettledPayloads = this.#payloads.slice(this.#settledCount - this.#removedCount);
+    this.#payloads = [...payloads, ...unsettledPayloads];
     this.#settledCount -= payloads.length;
     this.#removedCount = this.#takenCount = this.#settledCount;
     for (const payload of payloads) this.#waitingBytes += payload.length;

@@ -32,12 +32,12 @@ export function workloadRandom(seed: number, process: ProcessId): Random {
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #random: Random;
-  #remaining: number;
+  #remainingCount: number;
   /**
    * Own messages that are multicast but not yet delivered. Together with `#inFlightUntil`, never
    * more than `outstanding`.
    */
-  #undelivered = 0;
+  #undeliveredCount = 0;
   /**
    * For the own messages that were delivered immediately, in order: until when each counts as in
    * flight.
@@ -48,31 +48,30 @@ export class Workload {
    * moves all the others.
    */
   #expiredCount = 0;
-  #takenAt: Millis = -Infinity;
+  #lastMulticastAt: Millis = -Infinity;
   #nextAt: Millis = Infinity;
 
   constructor(options: WorkloadOptions, random: Random) {
     this.#options = options;
     this.#random = random;
-    this.#remaining = options.messages;
+    this.#remainingCount = options.messages;
   }
 
-  /** The number of messages that remain to be multicast. */
   get left(): number {
-    return this.#remaining;
+    return this.#remainingCount;
   }
 
   /**
-   * When the next message is due. Infinity before {@linkcode begin}, after the last message, and
+   * When the next message is due. Infinity before {@linkcode start}, after the last message, and
    * while the limit of outstanding messages is reached.
    */
   get nextAt(): Millis {
     const { outstanding } = this.#options;
-    if (this.#remaining === 0) return Infinity;
+    if (this.#remainingCount === 0) return Infinity;
     const limit = outstanding ?? Infinity;
-    if (this.#undelivered >= limit) return Infinity;
-    const inFlight = this.#inFlightUntil.length - this.#expiredCount;
-    const excess = this.#undelivered + inFlight - limit;
+    if (this.#undeliveredCount >= limit) return Infinity;
+    const inFlightCount = this.#inFlightUntil.length - this.#expiredCount;
+    const excess = this.#undeliveredCount + inFlightCount - limit;
     return excess < 0
       ? this.#nextAt
       : Math.max(this.#nextAt, this.#inFlightUntil[this.#expiredCount + excess]!);
@@ -80,7 +79,7 @@ export class Workload {
 
   /** Starts the first pause, once the group is ready. Further calls have no effect. */
   begin(now: Millis): void {
-    if (this.#nextAt === Infinity) this.#nextAt = now + this.#pause();
+    if (this.#nextAt === Infinity) this.#nextAt = now + this.#drawPauseMs();
   }
 
   /** Records a multicast, and schedules the next. */
@@ -90,10 +89,10 @@ export class Workload {
       this.#inFlightUntil.splice(0, this.#expiredCount);
       this.#expiredCount = 0;
     }
-    this.#takenAt = now;
-    this.#remaining--;
-    this.#undelivered++;
-    this.#nextAt = Math.max(this.#nextAt, now - MAX_BACKLOG_MS) + this.#pause();
+    this.#lastMulticastAt = now;
+    this.#remainingCount--;
+    this.#undeliveredCount++;
+    this.#nextAt = Math.max(this.#nextAt, now - MAX_BACKLOG_MS) + this.#drawPauseMs();
   }
 
   /**
@@ -102,12 +101,12 @@ export class Workload {
    * @param roundTripMs The round-trip time to the farthest process.
    */
   delivered(now: Millis, roundTripMs: Millis): void {
-    this.#undelivered--;
-    if ((this.#options.outstanding ?? null) === null || now > this.#takenAt) return;
+    this.#undeliveredCount--;
+    if ((this.#options.outstanding ?? null) === null || now > this.#lastMulticastAt) return;
     this.#inFlightUntil.push(Math.max(now + roundTripMs, this.#inFlightUntil.at(-1) ?? 0));
   }
 
-  #pause(): Millis {
+  #drawPauseMs(): Millis {
     const { intervalMinMs, intervalMaxMs } = this.#options;
     return this.#random.between(intervalMinMs, intervalMaxMs);
   }

@@ -15,9 +15,9 @@ import type { LinkDelays } from "../history/run_notes.ts";
 const MAX_LOCATIONS = 20;
 
 /** The destination label of a sender's own deliveries. */
-const ITSELF = "itself";
+const SELF_LABEL = "itself";
 
-/** Facts about a run besides its journals. */
+/** The input of a latency report. */
 export interface LatencySource {
   readonly run: Run;
   readonly latencyOf: LatencyOf;
@@ -31,19 +31,19 @@ export interface LatencySource {
 export function latencyReport(source: LatencySource): LatencyReport | null {
   const { run, latencyOf, delays } = source;
   const index = new MessageIndex(run);
-  const toOwn = latencies(index, "own-delivery");
-  const own = quantiles(toOwn);
+  const ownLatencies = latencies(index, "own-delivery");
+  const own = quantiles(ownLatencies);
   const sharesClock = latencyOf === "last-delivery";
-  const toLast = sharesClock ? latencies(index, "last-delivery") : new Float64Array();
-  const last = quantiles(toLast);
+  const lastLatencies = sharesClock ? latencies(index, "last-delivery") : new Float64Array();
+  const last = quantiles(lastLatencies);
   const pairs = sharesClock ? pairLatencies(source, index) : [];
   if (own === null && last === null && pairs.length === 0) return null;
   return {
     of: latencyOf,
     last,
     own,
-    lastCount: toLast.length,
-    ownCount: toOwn.length,
+    lastCount: lastLatencies.length,
+    ownCount: ownLatencies.length,
     pairs,
     floorMs: delays === null ? null : latencyFloor(delays, findSenders(index)),
   };
@@ -64,26 +64,26 @@ function pairLatencies(
 ): PairLatency[] {
   const names = [...new Set(locations)];
   if (names.length > MAX_LOCATIONS) return [];
-  const locationOf = locations.map((location) => names.indexOf(location));
-  const pairs = names.map(() => [...names, ITSELF].map((): number[] => []));
+  const locationIndexes = locations.map((location) => names.indexOf(location));
+  const pairs = names.map(() => [...names, SELF_LABEL].map((): number[] => []));
   for (const log of index.logs) {
     eachDelivery(log, index, (m, ms) => {
       const sender = index.senderOf(m);
       if (Number.isNaN(ms)) return;
-      const to = sender === log.process ? names.length : locationOf[log.process]!;
-      pairs[locationOf[sender]!]![to]!.push(ms);
+      const to = sender === log.process ? names.length : locationIndexes[log.process]!;
+      pairs[locationIndexes[sender]!]![to]!.push(ms);
     });
   }
   return pairs.flatMap((row, from) =>
     row.flatMap((values, to) => {
-      const steps = quantiles(Float64Array.from(values));
-      if (steps === null) return [];
+      const percentiles = quantiles(Float64Array.from(values));
+      if (percentiles === null) return [];
       return [{
         from: names[from]!,
-        to: names[to] ?? ITSELF,
+        to: names[to] ?? SELF_LABEL,
         count: values.length,
-        quantiles: steps,
-        oneWayMs: minDelay(delays, locationOf, from, to),
+        quantiles: percentiles,
+        oneWayMs: minDelay(delays, locationIndexes, from, to),
       }];
     })
   );
@@ -94,7 +94,7 @@ function pairLatencies(
  */
 function minDelay(
   delays: LinkDelays | null,
-  locationOf: readonly number[],
+  locationIndexes: readonly number[],
   fromLocation: number,
   toLocation: number,
 ): Millis | null {
@@ -102,7 +102,7 @@ function minDelay(
   delays?.forEach((row, from) =>
     row.forEach((delay, to) => {
       if (from === to || delay === null) return;
-      if (locationOf[from] !== fromLocation || locationOf[to] !== toLocation) return;
+      if (locationIndexes[from] !== fromLocation || locationIndexes[to] !== toLocation) return;
       if (minimum === null || delay < minimum) minimum = delay;
     })
   );
@@ -118,23 +118,23 @@ function minDelay(
  * @returns Milliseconds; null if no such path is known.
  */
 export function latencyFloor(delays: LinkDelays, senders: Iterable<ProcessId>): Millis | null {
-  let floor: Millis | null = null;
+  let boundMs: Millis | null = null;
   for (const sender of senders) {
     delays[sender]?.forEach((outbound, receiver) => {
-      const onward = outbound === null ? null : slowest(delays[receiver] ?? []);
+      const onward = outbound === null ? null : maxDelay(delays[receiver] ?? []);
       if (outbound === null || onward === null) return;
-      if (floor === null || outbound + onward > floor) floor = outbound + onward;
+      if (boundMs === null || outbound + onward > boundMs) boundMs = outbound + onward;
     });
   }
-  return floor;
+  return boundMs;
 }
 
-function slowest(row: readonly (Millis | null)[]): Millis | null {
-  const known = row.filter((delay) => delay !== null);
-  return known.length === 0 ? null : Math.max(...known);
+function maxDelay(row: readonly (Millis | null)[]): Millis | null {
+  const knownDelays = row.filter((delay) => delay !== null);
+  return knownDelays.length === 0 ? null : Math.max(...knownDelays);
 }
 
-const STEPS = 100;
+const PERCENTILE_STEPS = 100;
 const MICROS_PER_MS = 1000;
 
 /**
@@ -144,13 +144,13 @@ const MICROS_PER_MS = 1000;
 function quantiles(values: Float64Array): number[] | null {
   if (values.length === 0) return null;
   values.sort();
-  return Array.from({ length: STEPS + 1 }, (_, step) => {
-    return Math.round(atRank(values, step / STEPS) * MICROS_PER_MS) / MICROS_PER_MS;
+  return Array.from({ length: PERCENTILE_STEPS + 1 }, (_, step) => {
+    return Math.round(atRank(values, step / PERCENTILE_STEPS) * MICROS_PER_MS) / MICROS_PER_MS;
   });
 }
 
 /** The origin of the delays if none are emulated. */
-const ESTIMATED = "estimated: the shortest time from multicast to receipt";
+const ESTIMATED_ORIGIN = "estimated: the shortest time from multicast to receipt";
 
 /** The minimum one-way delays, and their origin. */
 export interface ReportedLinks {
@@ -176,24 +176,27 @@ export function reportedLinks(
   const estimated = isOneMachine ? estimateDelays(run) : null;
   return estimated === null
     ? { delays: null, origin: null }
-    : { delays: estimated, origin: ESTIMATED };
+    : { delays: estimated, origin: ESTIMATED_ORIGIN };
 }
 
-/** Gives runs with the same processes and senders one floor: the lowest of their estimates. */
+/**
+ * Gives runs with the same processes and senders a common lower bound: the lowest of their
+ * estimates.
+ */
 export function withCommonFloor(
-  orders: readonly OrderReport[],
+  reports: readonly OrderReport[],
   origin: ReportedLinks["origin"],
 ): readonly OrderReport[] {
-  const floors = orders.flatMap(({ latency }) => latency?.floorMs ?? []);
-  if (origin !== ESTIMATED || floors.length < 2) return orders;
-  const floorMs = Math.min(...floors);
-  return orders.map((order) =>
-    order.latency === null ? order : { ...order, latency: { ...order.latency, floorMs } }
+  const boundsMs = reports.flatMap(({ latency }) => latency?.floorMs ?? []);
+  if (origin !== ESTIMATED_ORIGIN || boundsMs.length < 2) return reports;
+  const floorMs = Math.min(...boundsMs);
+  return reports.map((report) =>
+    report.latency === null ? report : { ...report, latency: { ...report.latency, floorMs } }
   );
 }
 
 /** Groups larger than this have too many links for a report. */
-const MAX_PROCESSES = 200;
+const MAX_ESTIMATED_PROCESSES = 200;
 
 /**
  * Estimates each link's delay as the minimum time from a multicast to its receipt, which is
@@ -202,7 +205,7 @@ const MAX_PROCESSES = 200;
  * @returns null if no link is known.
  */
 export function estimateDelays({ processes, journals }: Run): LinkDelays | null {
-  if (processes > MAX_PROCESSES) return null;
+  if (processes > MAX_ESTIMATED_PROCESSES) return null;
   const multicastAt = Array.from({ length: processes }, () => new Map<number, Millis>());
   for (const [process, journal] of journals) {
     const { kind, seq, at } = journal.columns();
@@ -219,9 +222,9 @@ export function estimateDelays({ processes, journals }: Run): LinkDelays | null 
     for (let i = 0; i < kind.length; i++) {
       const from = sender[i]!;
       if (kind[i] !== RECEIVE || from === process || from >= processes) continue;
-      const tookMs = at[i]! - (multicastAt[from]!.get(seq[i]!) ?? NaN);
+      const elapsedMs = at[i]! - (multicastAt[from]!.get(seq[i]!) ?? NaN);
       const minimum = delays[from]![process] ?? Infinity;
-      if (tookMs >= 0 && tookMs < minimum) delays[from]![process] = tookMs;
+      if (elapsedMs >= 0 && elapsedMs < minimum) delays[from]![process] = elapsedMs;
     }
   }
   return delays.some((row) => row.some((delay) => delay !== null)) ? delays : null;

@@ -2,7 +2,7 @@
  * Builds the report data of one run from its journals and verdicts.
  *
  * A report holds a limited, contiguous window of events and rounds. The window contains the first
- * delivery that violates a promised property or, failing that, any property. Otherwise it starts at
+ * delivery that violates a required property or, failing that, any property. Otherwise it starts at
  * the beginning.
  */
 
@@ -41,13 +41,13 @@ export interface OrderSource {
   readonly run: Run;
   /** The processes' problems, as sentences without a full stop. */
   readonly problems?: readonly string[];
-  /** By number; process 3, if unnamed, is called p3. */
+  /** Process names, by number. An unnamed process 3 is called p3. */
   readonly names: readonly (string | null)[];
   /** The processes' names in the logs of other programs, which replace their numbers. */
   readonly logNames?: readonly string[] | null;
-  /** Processes whose logs may have holes, since some lines were unreadable. */
+  /** The processes whose logs may have gaps, since some lines were unreadable. */
   readonly damaged?: ReadonlySet<number>;
-  /** By number; null if none is known. */
+  /** Process regions, by number; null where unknown. */
   readonly regions: readonly (string | null)[];
   /** Null if unknown. */
   readonly delays: LinkDelays | null;
@@ -59,25 +59,27 @@ export async function orderReport(source: OrderSource): Promise<OrderReport> {
   const { event, verdicts, run, trace, problems = [] } = source;
   const processes = reportedProcesses(source);
   const hasLogs = run.journals.size > 0;
-  const isOfGroup = hasMembershipChange({ trace, views: event.views });
-  const sighting = firstViolation(isOfGroup ? verdicts.filter(isDemanded) : verdicts);
+  const hasViewChanges = hasMembershipChange({ trace, views: event.views });
+  const violation = firstViolation(hasViewChanges ? verdicts.filter(isDemanded) : verdicts);
   const { latencyOf } = event;
-  const part = hasLogs ? await packLog(run, latencyOf === "last-delivery", sighting) : null;
+  const excerpt = hasLogs ? await packLog(run, latencyOf === "last-delivery", violation) : null;
   return {
     event,
     verdicts,
     processes,
     ...(problems.length === 0 ? {} : { problems }),
-    log: part === null ? null : part.log,
-    matrix: hasLogs ? await packMatrix(run, sighting) : null,
+    log: excerpt === null ? null : excerpt.log,
+    matrix: hasLogs ? await packMatrix(run, violation) : null,
     latency: latencyReport({
       run,
       latencyOf,
       locations: processes.map(({ name, region }) => region ?? name),
       delays: source.delays,
     }),
-    trace: trace === null || part === null ? trace : tracePart(trace, part.from, part.until),
-    ...(part === null || part.views === null ? {} : { views: part.views }),
+    trace: trace === null || excerpt === null
+      ? trace
+      : tracePart(trace, excerpt.from, excerpt.until),
+    ...(excerpt === null || excerpt.views === null ? {} : { views: excerpt.views }),
   };
 }
 
@@ -95,7 +97,6 @@ function reportedProcesses(
   }));
 }
 
-/** The maximum number of a run's events in a report. */
 export const EVENTS_MAX = 30_000;
 
 /** A packed window of events, and the times of its first and last. */
@@ -114,13 +115,13 @@ export interface LogPart {
 export async function packLog(
   run: Run,
   sharesClock: boolean,
-  sighting: FirstViolation | null,
+  violation: FirstViolation | null,
 ): Promise<LogPart> {
   const order = new LinearOrder(run, sharesClock);
   const views = reportedViews(run, order);
-  const index = sighting === null
+  const index = violation === null
     ? views?.[1]?.starts[0]?.position ?? 0
-    : Math.max(0, findIndex(run, order, sighting));
+    : Math.max(0, findViolationIndex(run, order, violation));
   const first = excerptStart(index, order.length, EVENTS_MAX);
   const events = order.columns(first, EVENTS_MAX);
   const startAt = order.startAt ?? 0;
@@ -143,17 +144,24 @@ export async function packLog(
 }
 
 /** Returns the highlighted event's index in the linear order, or -1. */
-function findIndex(run: Run, order: LinearOrder, { property, sighting }: FirstViolation): number {
-  const { process, position, message } = sighting;
+function findViolationIndex(
+  run: Run,
+  order: LinearOrder,
+  { property, sighting: violation }: FirstViolation,
+): number {
+  const { process, position, message } = violation;
   if (position < 0) {
     const [sender, seq] = message.split(":").map(Number);
-    return order.positionOf(sender!, findEvent(run, sender!, MULTICAST, (at) => at === seq));
+    return order.positionOf(
+      sender!,
+      findEvent(run, sender!, MULTICAST, (eventSeq) => eventSeq === seq),
+    );
   }
   if (countsEvents(property)) return order.positionOf(process, position);
-  let delivered = 0;
+  let deliveryIndex = 0;
   return order.positionOf(
     process,
-    findEvent(run, process, DELIVER, () => delivered++ === position),
+    findEvent(run, process, DELIVER, () => deliveryIndex++ === position),
   );
 }
 
@@ -163,18 +171,18 @@ function findIndex(run: Run, order: LinearOrder, { property, sighting }: FirstVi
 function findEvent(
   run: Run,
   process: number,
-  wantedKind: number,
+  eventKind: number,
   matches: (seq: number) => boolean,
 ): number {
   const columns = run.journals.get(process)?.columns();
   if (columns === undefined) return -1;
   const { kind, seq } = columns;
-  return seq.findIndex((value, i) => kind[i] === wantedKind && matches(value));
+  return seq.findIndex((value, i) => kind[i] === eventKind && matches(value));
 }
 
-/** Counts the deliveries among each process's first `events`. */
-function countDeliveries(run: Run, events: Uint32Array): number[] {
-  return Array.from(events, (count, process) => {
+/** Counts the deliveries among each process's first `eventCounts[process]` events. */
+function countDeliveries(run: Run, eventCounts: Uint32Array): number[] {
+  return Array.from(eventCounts, (count, process) => {
     const kind = run.journals.get(process)?.columns().kind ?? new Uint8Array();
     let deliveries = 0;
     for (let i = 0; i < count; i++) {
@@ -184,34 +192,41 @@ function countDeliveries(run: Run, events: Uint32Array): number[] {
   });
 }
 
-/** The maximum number of a run's rounds in a report. */
 export const ROUNDS_MAX = 5000;
-/** The maximum number of a run's deliveries in a report. */
-const CELLS_MAX = 500_000;
+const MAX_REPORT_DELIVERIES = 500_000;
 
 /** Packs the rounds around the highlighted one, or else from the beginning. */
-export async function packMatrix(run: Run, sighting: FirstViolation | null): Promise<PackedMatrix> {
-  const all = Array.from({ length: run.processes }, (_, process) => delivered(run, process));
-  const total = Math.max(0, ...all.map(({ seq }) => seq.length));
-  const max = Math.max(1, Math.min(ROUNDS_MAX, Math.floor(CELLS_MAX / run.processes)));
-  const index = sighting === null || countsEvents(sighting.property)
+export async function packMatrix(
+  run: Run,
+  violation: FirstViolation | null,
+): Promise<PackedMatrix> {
+  const deliveries = Array.from(
+    { length: run.processes },
+    (_, process) => listDeliveries(run, process),
+  );
+  const total = Math.max(0, ...deliveries.map(({ seq }) => seq.length));
+  const maxRounds = Math.max(
+    1,
+    Math.min(ROUNDS_MAX, Math.floor(MAX_REPORT_DELIVERIES / run.processes)),
+  );
+  const index = violation === null || countsEvents(violation.property)
     ? 0
-    : Math.max(0, sighting.sighting.position);
-  const first = excerptStart(index, total, max);
-  const part = (column: Uint32Array) => column.subarray(first, first + max);
+    : Math.max(0, violation.sighting.position);
+  const first = excerptStart(index, total, maxRounds);
+  const slice = (column: Uint32Array) => column.subarray(first, first + maxRounds);
   return {
     total,
     first,
-    count: Math.min(max, total - first),
-    base64: await packRounds(all.map(({ sender, seq }) => ({
-      sender: part(sender),
-      seq: part(seq),
+    count: Math.min(maxRounds, total - first),
+    base64: await packRounds(deliveries.map(({ sender, seq }) => ({
+      sender: slice(sender),
+      seq: slice(seq),
     }))),
   };
 }
 
 /** Returns a process's deliveries, in order. */
-function delivered(run: Run, process: number): DeliveredRounds {
+function listDeliveries(run: Run, process: number): DeliveredRounds {
   const columns = run.journals.get(process)?.columns();
   if (columns === undefined) return { sender: new Uint32Array(), seq: new Uint32Array() };
   const isDelivery = (_: number, i: number) => columns.kind[i] === DELIVER;

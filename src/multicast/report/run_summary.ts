@@ -9,15 +9,13 @@ import {
   runTitle,
 } from "../../report/run_event.ts";
 
-/**
- * Returns the sentences, possibly none. Runs that were `cutShort` contribute only their violations.
- */
+/** Returns the sentences, possibly none. Interrupted runs contribute only their violations. */
 export function summarizeRuns(
   runs: readonly RunEvent[],
-  cutShort: ReadonlySet<RunEvent> = new Set(),
+  interruptedRuns: ReadonlySet<RunEvent> = new Set(),
 ): string[] {
-  const whole = runs.filter((run) => !cutShort.has(run));
-  const comparable = whole.filter(({ peers, rounds }) => peers >= 2 && rounds > 0);
+  const completeRuns = runs.filter((run) => !interruptedRuns.has(run));
+  const comparable = completeRuns.filter(({ peers, rounds }) => peers >= 2 && rounds > 0);
   const disordered = comparable.filter(isDisordered);
   return [
     ...(runs.length > 0 && runs.every(isEmpty) ? [NOTHING_MULTICAST] : []),
@@ -46,11 +44,11 @@ function violatedProperties(run: RunEvent): PromisedProperty[] {
 }
 
 function describeViolations(run: RunEvent): string[] {
-  const broken = violatedProperties(run);
-  if (broken.length === 0) return [];
+  const violated = violatedProperties(run);
+  if (violated.length === 0) return [];
   const kind = run.demanded === undefined ? "promised" : "checked";
-  const what = broken.length === 1 ? `a ${kind} property was` : `${kind} properties were`;
-  return [`With ${runTitle(run)}, ${what} violated: ${formatList(broken)}.`];
+  const subject = violated.length === 1 ? `a ${kind} property was` : `${kind} properties were`;
+  return [`With ${runTitle(run)}, ${subject} violated: ${formatList(violated)}.`];
 }
 
 /**
@@ -71,7 +69,7 @@ function isDisordered({ roundsOutOfOrder }: RunEvent): boolean {
 function describeDisorder(run: RunEvent): string {
   const { rounds, roundsOutOfOrder, undelivered = 0 } = run;
   const title = runTitle(run);
-  const where = rounds === 1
+  const roundsText = rounds === 1
     ? "the only round"
     : `${formatInteger(roundsOutOfOrder!)} of ${formatInteger(rounds)} rounds`;
   const lostCount = permanentlyLost(run) ?? 0;
@@ -79,11 +77,11 @@ function describeDisorder(run: RunEvent): string {
     ...(lostCount > 0 ? [describeMissing(lostCount)] : []),
     ...(undelivered > 0 ? [describePending(undelivered)] : []),
   ];
-  const why = [...shortfalls, ...explain(run)].join(", and ");
+  const reasons = [...shortfalls, ...explainDisorder(run)].join(", and ");
   return `${SENTENCE_STARTS.get(title) ?? `With ${title}`}, ${
     describeProcesses(run)
   } disagreed in ` +
-    `${where}${why === "" ? "" : `: ${why}`}.`;
+    `${roundsText}${reasons === "" ? "" : `: ${reasons}`}.`;
 }
 
 function describeMissing(lost: number): string {
@@ -98,10 +96,10 @@ function describePending(undelivered: number): string {
 }
 
 /**
- * Explains why processes disagreed although the order kept its promises. Empty if it didn't, or if
- * the reason is unknown.
+ * Explains why processes disagreed although the order's required properties hold. Returns nothing
+ * if one is violated, or if the reason is unknown.
  */
-function explain(run: RunEvent): string[] {
+function explainDisorder(run: RunEvent): string[] {
   const { order, properties, lost } = run;
   if (properties.total === "holds" && lost !== null && lost > 0) {
     return ["what was delivered came in the same order everywhere"];
@@ -152,32 +150,32 @@ function describeOrder(runs: readonly RunEvent[]): string[] {
 function describeCost(runs: readonly RunEvent[]): string[] {
   const baseline = runs.find((run) => isDisordered(run) && run.latencyMs !== null);
   if (baseline === undefined) return [];
-  const slower = runs.filter((run) =>
+  const slowerRuns = runs.filter((run) =>
     isOrdered(run) && run.latencyMs !== null && run.latencyMs.p50 > baseline.latencyMs!.p50
   );
-  if (slower.length === 0) return [];
+  if (slowerRuns.length === 0) return [];
   const describeLatency = (run: RunEvent) =>
     `${formatMs(run.latencyMs!.p50)} with ${runTitle(run)}`;
-  const reasons = new Set(slower.flatMap(({ order }) => LATENCY_CAUSES.get(order) ?? []));
+  const reasons = new Set(slowerRuns.flatMap(({ order }) => LATENCY_CAUSES.get(order) ?? []));
   return [
     `That is the price of order: median latency was ${
-      formatList(slower.map(describeLatency))
+      formatList(slowerRuns.map(describeLatency))
     }, and ` +
     `${describeLatency(baseline)}.${[...reasons].map((reason) => ` ${reason}`).join("")}`,
-    ...[...slower, baseline].flatMap(describeLatencyCoverage),
+    ...[...slowerRuns, baseline].flatMap(describeLatencyCoverage),
   ];
 }
 
-/** Says how many messages a latency covers, if it doesn't cover all. */
+/** Describes how many messages a latency covers, if it doesn't cover all. */
 function describeLatencyCoverage(run: RunEvent): string[] {
   const { messages, latencyMessages, latencyOf } = run;
   if (latencyMessages === undefined || messages === null) return [];
-  const whose = latencyOf === "last-delivery" ? "everybody" : "their senders";
+  const receivers = latencyOf === "last-delivery" ? "everybody" : "their senders";
   return [
     `For ${runTitle(run)}, this counts only the ${formatInteger(latencyMessages)} of ${
       formatInteger(messages)
     } ` +
-    `messages that ${whose} delivered.`,
+    `messages that ${receivers} delivered.`,
   ];
 }
 
@@ -191,17 +189,17 @@ const LATENCY_CAUSES: ReadonlyMap<string, string> = new Map([
 ]);
 
 function describeProcesses({ peers, views }: RunEvent): string {
-  if (views !== undefined) return `those ${AT_THE_END}`;
+  if (views !== undefined) return `those ${IN_GROUP_AT_END}`;
   return peers === 2 ? "the two processes" : `the ${peers} processes`;
 }
 
 function describeAllProcesses({ peers, views }: RunEvent): string {
-  if (views !== undefined) return `all ${AT_THE_END}`;
+  if (views !== undefined) return `all ${IN_GROUP_AT_END}`;
   return peers === 2 ? "both processes" : `all ${peers} processes`;
 }
 
 /** If the membership changed, only these processes can be compared. */
-const AT_THE_END = "who were in the group at the end";
+const IN_GROUP_AT_END = "who were in the group at the end";
 
 /** Formats a list as `a`, `a and b`, or `a, b and c`. */
 function formatList(items: readonly string[]): string {

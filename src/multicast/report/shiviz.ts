@@ -10,9 +10,9 @@
  * receive 0:1
  * ```
  *
- * The first line is the regular expression of an event. The second is that of the separator between
- * runs, empty if there is only one. Events are written in the linear order, so an event omitted at
- * the end can't have caused an included one.
+ * The first line is the regular expression of an event. The second line is the regular expression
+ * of the separator between runs, and is empty for a single run. Events are written in the linear
+ * order, so an event omitted at the end can't have caused an included one.
  */
 
 import { EVENT_KINDS } from "../../history/journal.ts";
@@ -25,14 +25,14 @@ export const SHIVIZ_EVENTS_MAX = 5000;
 
 /** The first line of every export: the regular expression of an event. */
 export const SHIVIZ_HEADER = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
-const BETWEEN_RUNS = "^=== (?<trace>.*) ===$";
+const RUN_SEPARATOR_PATTERN = "^=== (?<trace>.*) ===$";
 
 export interface ShivizRun {
   readonly title: string;
   readonly run: Run;
   /** Whether all clocks are from one machine. */
   readonly sharesClock: boolean;
-  /** By number; process 3, if unnamed, is called p3. */
+  /** Process names, by number. An unnamed process 3 is called p3. */
   readonly names: readonly (string | null)[];
 }
 
@@ -47,17 +47,20 @@ export interface ShivizExport {
  * omitted.
  */
 export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
-  const parts = runs.map((run) => ({ ...run, order: new LinearOrder(run.run, run.sharesClock) }))
+  const orderedRuns = runs.map((run) => ({
+    ...run,
+    order: new LinearOrder(run.run, run.sharesClock),
+  }))
     .filter(({ order }) => order.length > 0);
-  const shares = divide(SHIVIZ_EVENTS_MAX, parts.map(({ order }) => order.length));
-  const lines = [SHIVIZ_HEADER, parts.length > 1 ? BETWEEN_RUNS : ""];
-  parts.forEach(({ title, run, names, order }, i) => {
-    if (parts.length > 1) lines.push(`=== ${title} ===`);
+  const shares = divideBudget(SHIVIZ_EVENTS_MAX, orderedRuns.map(({ order }) => order.length));
+  const lines = [SHIVIZ_HEADER, orderedRuns.length > 1 ? RUN_SEPARATOR_PATTERN : ""];
+  orderedRuns.forEach(({ title, run, names, order }, i) => {
+    if (orderedRuns.length > 1) lines.push(`=== ${title} ===`);
     lines.push(...formatEvents(order.columns(0, shares[i]!), hostNames(names, run.processes)));
   });
   return {
     text: `${lines.join("\n")}\n`,
-    runs: parts.map(({ title, order }, i) => ({
+    runs: orderedRuns.map(({ title, order }, i) => ({
       title,
       events: shares[i]!,
       total: order.length,
@@ -65,26 +68,26 @@ export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
   };
 }
 
-/** Divides `budget` evenly, and gives what one run doesn't need to the others. */
-function divide(budget: number, wanted: readonly number[]): number[] {
-  const shares = wanted.map(() => 0);
-  const bySize = [...wanted.keys()].sort((a, b) => wanted[a]! - wanted[b]!);
-  let left = budget;
-  bySize.forEach((i, before) => {
-    shares[i] = Math.min(wanted[i]!, Math.floor(left / (bySize.length - before)));
-    left -= shares[i]!;
+/** Divides `budget` evenly. The share that one run doesn't need goes to the others. */
+function divideBudget(budget: number, demands: readonly number[]): number[] {
+  const shares = demands.map(() => 0);
+  const bySize = [...demands.keys()].sort((a, b) => demands[a]! - demands[b]!);
+  let remaining = budget;
+  bySize.forEach((i, assignedCount) => {
+    shares[i] = Math.min(demands[i]!, Math.floor(remaining / (bySize.length - assignedCount)));
+    remaining -= shares[i]!;
   });
   return shares;
 }
 
 /** Returns unique names without whitespace. */
-function hostNames(names: readonly (string | null)[], processes: number): string[] {
-  const taken = new Set<string>();
-  return Array.from({ length: processes }, (_, process) => {
+function hostNames(names: readonly (string | null)[], processCount: number): string[] {
+  const usedNames = new Set<string>();
+  return Array.from({ length: processCount }, (_, process) => {
     const name = (names[process] || `p${process}`).replace(/[\s\p{C}]+/gu, "_");
     let host = name;
-    for (let i = 2; taken.has(host); i++) host = `${name}~${i}`;
-    taken.add(host);
+    for (let i = 2; usedNames.has(host); i++) host = `${name}~${i}`;
+    usedNames.add(host);
     return host;
   });
 }
@@ -114,9 +117,9 @@ function formatEvents(events: EventColumns, hosts: readonly string[]): string[] 
 /** Merges a message's clock; does nothing if its multicast is unknown. */
 function mergeClock(
   clock: Map<number, number>,
-  other: ReadonlyMap<number, number> = new Map(),
+  messageClock: ReadonlyMap<number, number> = new Map(),
 ): void {
-  for (const [process, count] of other) {
+  for (const [process, count] of messageClock) {
     if (count > (clock.get(process) ?? 0)) clock.set(process, count);
   }
 }

@@ -1,5 +1,6 @@
 /**
- * The messages between the comparison server and a peer, on the peer's control address.
+ * The messages between the comparison server and a peer, on the peer's control address. Type
+ * strings and field names are part of the wire format.
  *
  * One connection serves one run. The server sends `start`, and the peer answers `accepted` or
  * `refused`. The peer then sends any number of `progress` messages. Once it has delivered
@@ -10,7 +11,7 @@
  */
 
 import type { Address } from "../../base/address.ts";
-import type { DigestSummary } from "../../base/digest_summary.ts";
+import type { DigestDelivery, DigestSummary, SenderSummary } from "../../base/digest_summary.ts";
 import { PATH_LIMITS, type RunPath } from "../../base/path_state.ts";
 import { MAX_GROUP_SIZE, type Order, ORDERS, type ProcessId } from "../../base/process.ts";
 import type { ViewRecord } from "../../base/view_record.ts";
@@ -21,6 +22,7 @@ import {
   bytes,
   type Check,
   integer,
+  invalidField,
   messages,
   nullable,
   number,
@@ -32,10 +34,8 @@ import {
 import { processName, reason, regionName } from "../../manager/wire/manager_messages.ts";
 import { PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
-import { digest } from "./digest_message.ts";
 import { type Watch, watchFields } from "./liveness_messages.ts";
 
-/** The maximum number of messages per process in a run. */
 export const MAX_MESSAGES = 10_000_000;
 /** The largest payload of a multicast message, in bytes. */
 export const MAX_PAYLOAD_BYTES = 1024 * 1024;
@@ -56,7 +56,7 @@ export interface RunMember {
   readonly region: string | null;
 }
 
-/** What a process multicasts in a run, and what it records. */
+/** The messages that a process multicasts in a run, and how it records events. */
 export interface Load extends Required<WorkloadOptions> {
   readonly order: Order;
   readonly payloadBytes: number;
@@ -85,11 +85,14 @@ export interface Start extends Load {
    */
   readonly silenceMs?: number;
   /**
-   * The failure timeout. Omitted if the membership is fixed, because some member's release is too
-   * old for view changes.
+   * The failure timeout (the name is fixed by the wire format). Omitted if the membership is fixed,
+   * because some member's release is too old for view changes.
    */
   readonly patienceMs?: number;
-  /** Whether all members support probes, side ports and notices. `patienceMs` implies it. */
+  /**
+   * Whether all members support probes, side ports, rate limits and loss reports. Implied if
+   * `patienceMs` is set.
+   */
   readonly probes?: boolean;
   /**
    * Whether the run is already in progress. The receiver, the last of `members`, then requests to
@@ -108,15 +111,15 @@ export type ControlRequest =
   /** A heartbeat. Only for peers that have set `hearsAlive`. */
   | { readonly type: "alive" }
   /**
-   * Exit immediately, as if by `kill -9`. This and the next two are only for peers that have set
-   * `plays`.
+   * Exit immediately, as if by `kill -9`. This and the next two requests are only for peers that
+   * support fault injection (`plays`).
    */
   | { readonly type: "crash" }
   /** Pause for this long, as if by SIGSTOP. */
   | { readonly type: "pause"; readonly ms: number }
   /** Drop all datagrams from and to these processes for this long. */
   | { readonly type: "cut"; readonly from: readonly ProcessId[]; readonly ms: number }
-  /** No more faults follow, so a process that `stays` may finish. */
+  /** No more faults follow, so a process that was started with `stays` may finish. */
   | { readonly type: "stop" }
   /** Stop now and send the journal so far. */
   | { readonly type: "finish" }
@@ -130,7 +133,7 @@ export type ControlRequest =
    */
   | Watch;
 
-/** The peer starts the run. */
+/** The peer has accepted the run, and starts it. */
 export interface Accepted {
   readonly type: "accepted";
   /** Equal for two processes exactly if they share a clock. */
@@ -138,17 +141,20 @@ export interface Accepted {
   /** The process's region, even if it was assigned round-robin; null if it has none. */
   readonly region: string | null;
   /**
-   * The minimum delay in milliseconds that link emulation adds towards each member. Null for the
-   * process itself, and as a whole without emulation.
+   * The minimum delay in milliseconds that link emulation adds towards each member. The entry for
+   * the process itself is null. The whole field is null without emulation.
    */
   readonly delaysMs: readonly (number | null)[] | null;
-  /** Whether the peer understands `alive`. Older peers omit it. */
+  /** Whether the peer understands heartbeats (`alive`). Older peers omit this field. */
   readonly hearsAlive?: boolean;
-  /** Whether the peer understands `crash`, `pause` and `cut`. Older peers omit it. */
+  /**
+   * Whether the peer supports fault injection: `crash`, `pause` and `cut`. Older peers omit this
+   * field.
+   */
   readonly plays?: boolean;
 }
 
-/** A process's measurements of its path to another one. */
+/** A process's measurements of its network path to another one. */
 export type ReportedPath = Omit<RunPath, "from">;
 
 export interface Progress {
@@ -160,7 +166,10 @@ export interface Progress {
   readonly delivered: number;
   /** The processes that block this one. */
   readonly waitingFor: readonly ProcessId[];
-  /** The unreachable members, while this process has no quorum; otherwise omitted. */
+  /**
+   * The unreachable members, while this process has no quorum; otherwise omitted. The name is fixed
+   * by the wire format.
+   */
   readonly haltedBy?: readonly ProcessId[];
   /** The paths to the others so far. Peers that measure them send them periodically. */
   readonly paths?: readonly ReportedPath[];
@@ -196,11 +205,11 @@ export interface End {
   readonly type: "end";
   /** Whether the process finished the run without a `finish` request. */
   readonly complete: boolean;
-  /** If it didn't, the processes that it was waiting for. */
+  /** If the process didn't finish, the processes that it was waiting for. */
   readonly waitingFor: readonly ProcessId[];
   /** Datagrams sent. */
   readonly datagrams: number;
-  /** Bytes in them. */
+  /** The total size of those datagrams. */
   readonly bytes: number;
   /** Datagrams received that couldn't be decoded. */
   readonly malformed: number;
@@ -252,7 +261,55 @@ const paths: Check<readonly ReportedPath[]> = array(
   }),
   MAX_GROUP_SIZE,
 );
-/** A comparison server that omits this field wants the logs. */
+
+const seq = integer(0, 2 ** 32 - 1);
+const time = nullable(number(0, Number.MAX_SAFE_INTEGER));
+
+const hash: Check<string> = (value, field) => {
+  if (typeof value !== "string" || !/^[0-9a-f]{16}$/.test(value)) {
+    throw invalidField(field, "16 hexadecimal digits");
+  }
+  return value;
+};
+
+const digestDelivery: Check<DigestDelivery | null> = nullable(record<DigestDelivery>({
+  sender: integer(0, MAX_GROUP_SIZE - 1),
+  seq,
+  position: count,
+}));
+
+const senderSummaryFields = record<SenderSummary>({
+  delivered: count,
+  highest: seq,
+  skips: count,
+  repeated: count,
+  unplaced: count,
+});
+
+/** Rejects impossible counts, since the checkers calculate with them. */
+const senderCounts: Check<SenderSummary> = (value, field) => {
+  const checked = senderSummaryFields(value, field);
+  const { delivered, highest, skips, repeated, unplaced } = checked;
+  const distinctCount = delivered - repeated - unplaced;
+  const isPossible = distinctCount >= 0 && distinctCount <= highest && skips <= distinctCount &&
+    (skips > 0 || (distinctCount === highest && unplaced === 0));
+  if (!isPossible) throw new TypeError(`Field ${field} must hold counts that fit each other`);
+  return checked;
+};
+
+const digest: Check<DigestSummary> = record<DigestSummary>({
+  multicast: seq,
+  senders: array(senderCounts, MAX_GROUP_SIZE),
+  sequenceHash: hash,
+  setHash: hash,
+  firstAt: time,
+  lastAt: time,
+  firstSkip: digestDelivery,
+  firstRepeat: digestDelivery,
+  firstEarly: digestDelivery,
+});
+
+/** Defaults to true: an older comparison server omits this field, and expects the logs. */
 const log: Check<boolean> = (value, field) => nullable(boolean)(value, field) ?? true;
 
 const decodeRequest = messages<ControlRequest>({

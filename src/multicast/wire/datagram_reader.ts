@@ -22,8 +22,8 @@ import { decodeNotice } from "./notice_datagram.ts";
 import { ParityDecoder } from "./parity.ts";
 import { decodeSizeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 
-/** The most segments in a datagram. Each takes at least four bytes. */
-const MAX_COUNT = 2 ** 14;
+/** Each segment takes at least four bytes. */
+const MAX_SEGMENTS_PER_DATAGRAM = 2 ** 14;
 
 const ALL_FLAGS = FrameFlag.replyRequested | FrameFlag.done;
 
@@ -32,21 +32,25 @@ export type ReadResult = "frame" | "other run" | "malformed";
 
 /** Reads the datagrams of one run. */
 export class DatagramReader {
-  readonly #run: number;
+  readonly #runNumber: number;
   readonly #self: ProcessId;
-  readonly #size: number;
-  readonly #highestKind: number;
+  readonly #groupSize: number;
+  readonly #highestSegmentKind: number;
   readonly #reader = new MsgpackReader();
-  /** The FEC decoder for each sender. */
-  readonly #parity: readonly ParityDecoder[];
+  readonly #parityDecoders: readonly ParityDecoder[];
 
-  /** @param highestKind The highest segment kind that the group's order uses. */
-  constructor(run: number, self: ProcessId, size: number, highestKind: number = SegmentKind.stop) {
-    this.#run = run;
+  /** @param highestSegmentKind The highest segment kind that the group's order uses. */
+  constructor(
+    runNumber: number,
+    self: ProcessId,
+    groupSize: number,
+    highestSegmentKind: number = SegmentKind.stop,
+  ) {
+    this.#runNumber = runNumber;
     this.#self = self;
-    this.#size = size;
-    this.#highestKind = highestKind;
-    this.#parity = Array.from({ length: size }, () => new ParityDecoder());
+    this.#groupSize = groupSize;
+    this.#highestSegmentKind = highestSegmentKind;
+    this.#parityDecoders = Array.from({ length: groupSize }, () => new ParityDecoder());
   }
 
   /**
@@ -55,39 +59,42 @@ export class DatagramReader {
    */
   read(bytes: Uint8Array, frame: Frame): ReadResult {
     frame.clear();
-    if (bytes[0] === PROBE_FIRST_BYTE) return this.#readText(bytes, frame);
+    if (bytes[0] === PROBE_FIRST_BYTE) return this.#readTextDatagram(bytes, frame);
     const reader = this.#reader.begin(bytes, 0, bytes.length);
-    const elements = reader.array();
+    const elementCount = reader.array();
     if (reader.uint(255) !== DATAGRAM_VERSION) return "malformed";
     frame.kind = reader.uint(255);
-    const run = reader.uint(Number.MAX_SAFE_INTEGER);
+    const runNumber = reader.uint(Number.MAX_SAFE_INTEGER);
     if (!reader.isOk) return "malformed";
-    if (run !== this.#run) return "other run";
-    frame.from = reader.uint(this.#size - 1);
+    if (runNumber !== this.#runNumber) return "other run";
+    frame.from = reader.uint(this.#groupSize - 1);
     frame.flags = reader.uint(ALL_FLAGS);
     if (frame.from === this.#self) return "malformed";
-    if (frame.kind === FrameKind.data && elements === 11) this.#readData(frame, bytes);
-    else if (frame.kind === FrameKind.hello && elements === 7) this.#readHello(frame);
-    else if (frame.kind === FrameKind.bestEffort && elements === 9) this.#readBestEffort(frame);
-    else if (frame.kind === FrameKind.parity && elements === 10) this.#readParity(frame);
+    if (frame.kind === FrameKind.data && elementCount === 11) this.#readData(frame, bytes);
+    else if (frame.kind === FrameKind.hello && elementCount === 7) this.#readHello(frame);
+    else if (frame.kind === FrameKind.bestEffort && elementCount === 9) this.#readBestEffort(frame);
+    else if (frame.kind === FrameKind.parity && elementCount === 10) this.#readParity(frame);
     else return "malformed";
     return reader.isDone ? "frame" : "malformed";
   }
 
   /**
-   * Reads a text datagram: a notice, or the answer to a size probe. Any other text is meant for
-   * another reader.
+   * Reads a text datagram: a rate limit, a loss report, or the reply to a path MTU probe. Any other
+   * text is meant for another reader.
    */
-  #readText(bytes: Uint8Array, frame: Frame): ReadResult {
-    const notice = decodeNotice(bytes);
-    const answer = notice === null ? decodeSizeAnswer(bytes, this.#run) : null;
-    const from = notice?.from ?? answer?.from ?? Infinity;
-    if ((notice !== null && notice.run !== this.#run) || from >= this.#size) return "other run";
+  #readTextDatagram(bytes: Uint8Array, frame: Frame): ReadResult {
+    const feedback = decodeNotice(bytes);
+    const probeReply = feedback === null ? decodeSizeAnswer(bytes, this.#runNumber) : null;
+    const from = feedback?.from ?? probeReply?.from ?? Infinity;
+    if ((feedback !== null && feedback.run !== this.#runNumber) || from >= this.#groupSize) {
+      return "other run";
+    }
     frame.from = from;
-    frame.kind = notice === null ? FrameKind.size : FrameKind[notice.about];
-    frame.bytesPerSecond = notice?.value ?? 0;
-    frame.lostRate = Math.min(1, (notice?.value ?? 0) / 1e6);
-    frame.probedBytes = answer?.bytes ?? 0;
+    if (feedback === null) frame.kind = FrameKind.size;
+    else frame.kind = feedback.about === "pace" ? FrameKind.pace : FrameKind.lost;
+    frame.bytesPerSecond = feedback?.value ?? 0;
+    frame.lostRate = Math.min(1, (feedback?.value ?? 0) / 1e6);
+    frame.probedBytes = probeReply?.bytes ?? 0;
     return "frame";
   }
 
@@ -111,18 +118,18 @@ export class DatagramReader {
     const reader = this.#reader;
     frame.clock = reader.uint(MAX_TIME);
     frame.sent = reader.uint(MAX_SEQ);
-    if (reader.array() !== this.#size) reader.fail();
-    for (let p = 0; p < this.#size && reader.isOk; p++) frame.acks[p] = reader.uint(MAX_SEQ);
+    if (reader.array() !== this.#groupSize) reader.fail();
+    for (let p = 0; p < this.#groupSize && reader.isOk; p++) frame.acks[p] = reader.uint(MAX_SEQ);
     this.#readGaps(frame);
     frame.firstSeq = reader.uint(MAX_SEQ);
-    const at = reader.position;
+    const segmentsOffset = reader.position;
     this.#readSegments(frame);
     const count = frame.times.length;
     const last = frame.firstSeq + count - 1;
     if (count > 0 && (frame.firstSeq === 0 || last > frame.sent)) reader.fail();
-    const parity = this.#parity[frame.from]!;
+    const parity = this.#parityDecoders[frame.from]!;
     if (parity.isActive && reader.isOk && count > 0) {
-      parity.add(frame.firstSeq, count, bytes.subarray(at));
+      parity.add(frame.firstSeq, count, bytes.subarray(segmentsOffset));
     }
   }
 
@@ -135,7 +142,7 @@ export class DatagramReader {
     if (frame.firstSeq === 0 || count === 0 || count > MAX_STRIPE_DATAGRAMS) reader.fail();
     frame.counts.length = frame.datagrams = 0;
     for (let i = 0; i < count && reader.isOk; i++) {
-      frame.counts.push(reader.uint(MAX_COUNT));
+      frame.counts.push(reader.uint(MAX_SEGMENTS_PER_DATAGRAM));
       if (frame.counts[i] === 0) reader.fail();
       frame.sent += frame.counts[i]!;
     }
@@ -144,20 +151,20 @@ export class DatagramReader {
     const bytes = reader.binary();
     if (!reader.isDone || bytes === null || frame.sent > MAX_SEQ) return void reader.fail();
     const { firstSeq, counts, parity: index } = frame;
-    const restored = this.#parity[frame.from]!.recover({
+    const recovered = this.#parityDecoders[frame.from]!.recover({
       firstSeq,
       counts: [...counts],
       index,
       bytes,
     });
-    if (restored === null) return;
-    frame.firstSeq = restored.firstSeq;
-    frame.datagrams = restored.parts.length;
-    for (const [i, part] of restored.parts.entries()) {
+    if (recovered === null) return;
+    frame.firstSeq = recovered.firstSeq;
+    frame.datagrams = recovered.parts.length;
+    for (const [i, part] of recovered.parts.entries()) {
       reader.begin(part, 0, part.length);
-      const end = frame.times.length + restored.counts[i]!;
+      const end = frame.times.length + recovered.counts[i]!;
       this.#readSegments(frame);
-      // Otherwise the following segments would get wrong sequence numbers.
+      // With a wrong count, the following segments would get wrong sequence numbers.
       if (!reader.isOk || frame.times.length !== end) return void reader.fail();
     }
     reader.skipRest(); // Only padding follows.
@@ -171,9 +178,11 @@ export class DatagramReader {
     for (let i = 0; i < count && reader.isOk; i++) {
       const time = reader.uint(frame.clock);
       if (frame.times.length > 0 && time < frame.times.at(-1)!) reader.fail();
-      const kind = reader.uint(this.#highestKind);
+      const kind = reader.uint(this.#highestSegmentKind);
       const payload = reader.binary();
-      if (payload === null || !isValidPayload(kind, payload, this.#size)) return void reader.fail();
+      if (payload === null || !isValidPayload(kind, payload, this.#groupSize)) {
+        return void reader.fail();
+      }
       frame.push(time, kind, payload);
     }
   }

@@ -14,15 +14,15 @@ import { ParityEncoder } from "./parity.ts";
 import { encodeSizeProbe } from "./probe_datagram.ts";
 
 /**
- * Returns the maximum size of a datagram's header in a group of `size` processes. A fragment of
- * `maxDatagramBytes` minus this always fits.
+ * Returns the maximum size of a datagram's header. A fragment of `maxDatagramBytes` minus this size
+ * always fits.
  */
-export function headerBytes(size: number): number {
-  return 96 + 5 * size;
+export function headerBytes(groupSize: number): number {
+  return 96 + 5 * groupSize;
 }
 
 /** Shared by all writers, since each datagram is handed over before the next is written. */
-const out = new MsgpackWriter(MAX_DATAGRAM_BYTES);
+const writer = new MsgpackWriter(MAX_DATAGRAM_BYTES);
 
 /** The maximum size of a segment without its payload. */
 const SEGMENT_HEADER_BYTES = 9 + 1 + 5;
@@ -35,136 +35,140 @@ const PARITY_OVERHEAD_FRACTION = 1 / 16;
 
 /** Writes frames as datagrams of a bounded size. */
 export class DatagramWriter {
-  readonly #run: number;
+  readonly #runNumber: number;
   readonly #maxDatagramBytes: number;
-  readonly #parity = new ParityEncoder();
+  readonly #parityEncoder = new ParityEncoder();
 
   /**
    * @param maxDatagramBytes Exceeded only if a frame allows more, or a single segment is larger.
    */
   constructor(run: number, maxDatagramBytes: number) {
-    this.#run = run;
+    this.#runNumber = run;
     this.#maxDatagramBytes = maxDatagramBytes;
   }
 
   /**
    * Encodes a frame, and passes each resulting datagram to `transmit`. The bytes are reused once
-   * `transmit` returns, and it must not call any writer.
+   * `transmit` returns, so `transmit` must not call any writer.
    *
    * @throws {RangeError} A segment does not fit into any datagram.
    */
   write(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     if (frame.kind === FrameKind.data) return this.#writeData(frame, transmit);
     if (frame.kind === FrameKind.size) {
-      return transmit(encodeSizeProbe(this.#run, frame.probed, frame.probedBytes));
+      return transmit(encodeSizeProbe(this.#runNumber, frame.probed, frame.probedBytes));
     }
-    if (frame.kind === FrameKind.pace) return transmit(this.#notice(frame, "pace"));
-    if (frame.kind === FrameKind.lost) return transmit(this.#notice(frame, "lost"));
+    if (frame.kind === FrameKind.pace) return transmit(this.#encodeFeedback(frame, "pace"));
+    if (frame.kind === FrameKind.lost) return transmit(this.#encodeFeedback(frame, "lost"));
     if (frame.kind === FrameKind.parity) return this.#writeParities(frame, transmit);
     if (frame.kind === FrameKind.hello) this.#writeHello(frame);
     else this.#writeBestEffort(frame);
-    transmit(out.buffer.subarray(0, out.length));
+    transmit(writer.buffer.subarray(0, writer.length));
   }
 
-  #notice({ from, bytesPerSecond, lostRate }: Frame, about: "pace" | "lost"): Uint8Array {
+  #encodeFeedback({ from, bytesPerSecond, lostRate }: Frame, about: "pace" | "lost"): Uint8Array {
     const value = about === "pace" ? bytesPerSecond : Math.ceil(1e6 * lostRate);
-    return encodeNotice({ run: this.#run, from, about, value });
+    return encodeNotice({ run: this.#runNumber, from, about, value });
   }
 
   #writeParities(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     for (
-      const { firstSeq, counts, index, bytes } of this.#parity.parities(frame.stripe, frame.parity)
+      const { firstSeq, counts, index, bytes } of this.#parityEncoder.parities(
+        frame.stripe,
+        frame.parity,
+      )
     ) {
       this.#writeHeader(frame, 10);
-      out.uint(frame.clock);
-      out.uint(firstSeq);
-      out.array(counts.length);
-      for (const count of counts) out.uint(count);
-      out.uint(index);
-      this.#binary(bytes);
-      transmit(out.buffer.subarray(0, out.length));
+      writer.uint(frame.clock);
+      writer.uint(firstSeq);
+      writer.array(counts.length);
+      for (const count of counts) writer.uint(count);
+      writer.uint(index);
+      this.#writeBinary(bytes);
+      transmit(writer.buffer.subarray(0, writer.length));
     }
   }
 
   #writeHello(frame: Frame): void {
     this.#writeHeader(frame, 7);
-    out.float(frame.at);
-    out.float(frame.echo);
+    writer.float(frame.at);
+    writer.float(frame.echo);
   }
 
   #writeBestEffort(frame: Frame): void {
     this.#writeHeader(frame, 9);
-    out.uint(frame.bestEffortSeq);
-    out.uint(frame.fragment);
-    out.uint(frame.fragments);
-    this.#binary(frame.payloads[0]!);
+    writer.uint(frame.bestEffortSeq);
+    writer.uint(frame.fragment);
+    writer.uint(frame.fragments);
+    this.#writeBinary(frame.payloads[0]!);
   }
 
   #writeData(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
-    let next = 0;
+    let nextIndex = 0;
     do {
       this.#writeHeader(frame, 11);
-      out.uint(frame.clock);
-      out.uint(frame.sent);
-      out.array(frame.acks.length);
-      for (let p = 0; p < frame.acks.length; p++) out.uint(frame.acks[p]!);
-      // The gaps fit into the first datagram, which has no segments if there are any gaps.
-      const gaps = next === 0 ? frame.gaps : NO_GAPS;
-      out.array(gaps.length);
-      for (let i = 0; i < gaps.length; i++) out.uint(gaps[i]!);
-      out.uint(frame.firstSeq + next);
-      next = this.#writeSegments(frame, next);
-      transmit(out.buffer.subarray(0, out.length));
-    } while (next < frame.times.length);
+      writer.uint(frame.clock);
+      writer.uint(frame.sent);
+      writer.array(frame.acks.length);
+      for (let p = 0; p < frame.acks.length; p++) writer.uint(frame.acks[p]!);
+      // Only the first datagram carries the gaps. They fit, since a frame with gaps has no
+      // segments.
+      const gaps = nextIndex === 0 ? frame.gaps : NO_GAPS;
+      writer.array(gaps.length);
+      for (let i = 0; i < gaps.length; i++) writer.uint(gaps[i]!);
+      writer.uint(frame.firstSeq + nextIndex);
+      nextIndex = this.#writeSegments(frame, nextIndex);
+      transmit(writer.buffer.subarray(0, writer.length));
+    } while (nextIndex < frame.times.length);
   }
 
   /**
    * Writes as many segments as fit, but at least one if there are any. Returns the index of the
    * first that wasn't written.
    */
-  #writeSegments(frame: Frame, first: number): number {
+  #writeSegments(frame: Frame, firstIndex: number): number {
     const { firstSeq, stripe } = frame;
     const maxBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
-    const limit = stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes;
-    const countAt = out.length;
-    out.length += 3;
-    let i = first;
+    const limitBytes = stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes;
+    const countOffset = writer.length;
+    writer.length += 3;
+    let i = firstIndex;
     for (; i < frame.times.length; i++) {
       const payload = frame.payloads[i]!;
-      const end = out.length + SEGMENT_HEADER_BYTES + payload.length;
-      if (i > first && end > limit) break;
-      out.uint(frame.times[i]!);
-      out.uint(frame.kinds[i]!);
-      this.#binary(payload);
+      const end = writer.length + SEGMENT_HEADER_BYTES + payload.length;
+      if (i > firstIndex && end > limitBytes) break;
+      writer.uint(frame.times[i]!);
+      writer.uint(frame.kinds[i]!);
+      this.#writeBinary(payload);
     }
-    out.buffer[countAt] = 0xdc;
-    out.view.setUint16(countAt + 1, 3 * (i - first));
+    writer.buffer[countOffset] = 0xdc;
+    writer.view.setUint16(countOffset + 1, 3 * (i - firstIndex));
     if (stripe > 0) {
-      this.#parity.add(
+      this.#parityEncoder.add(
         stripe,
-        firstSeq + first,
-        i - first,
-        out.buffer.subarray(countAt, out.length),
+        firstSeq + firstIndex,
+        i - firstIndex,
+        writer.buffer.subarray(countOffset, writer.length),
       );
     }
     return i;
   }
 
-  #writeHeader(frame: Frame, elements: number): void {
-    out.length = 0;
-    out.array(elements);
-    out.uint(DATAGRAM_VERSION);
-    out.uint(frame.kind);
-    out.uint(this.#run);
-    out.uint(frame.from);
-    out.uint(frame.flags);
+  #writeHeader(frame: Frame, elementCount: number): void {
+    writer.length = 0;
+    writer.array(elementCount);
+    writer.uint(DATAGRAM_VERSION);
+    writer.uint(frame.kind);
+    writer.uint(this.#runNumber);
+    writer.uint(frame.from);
+    writer.uint(frame.flags);
   }
 
-  #binary(bytes: Uint8Array): void {
-    if (out.length + 5 + bytes.length > MAX_DATAGRAM_BYTES) {
+  #writeBinary(bytes: Uint8Array): void {
+    if (writer.length + 5 + bytes.length > MAX_DATAGRAM_BYTES) {
       throw new RangeError(`A segment of ${bytes.length} bytes does not fit into a datagram`);
     }
-    out.binary(bytes);
+    writer.binary(bytes);
   }
 }
 

@@ -4,11 +4,11 @@
  * Cauchy matrix, so the equations for any missing blocks are solvable.
  *
  * ```ts
- * import { computeParity, restore } from "./erasure_code.ts";
+ * import { computeParity, reconstructBlocks } from "./erasure_code.ts";
  *
  * const data = [Uint8Array.of(1, 2), Uint8Array.of(3), Uint8Array.of(4, 5)];
  * const parities = new Map([0, 1].map((j) => [j, computeParity(data, j)]));
- * const [first, third] = restore([null, data[1]!, null], parities);
+ * const [first, third] = reconstructBlocks([null, data[1]!, null], parities);
  * console.assert(first![1] === 2 && third![0] === 4);
  * ```
  *
@@ -35,22 +35,22 @@ function inverse(a: number): number {
 }
 
 /** Returns the coefficient of data block i in parity j. */
-function factor(i: number, j: number): number {
+function coefficient(i: number, j: number): number {
   return inverse(i ^ (MAX_BLOCKS + j));
 }
 
-/** Adds `factor` times `from` to `to`, which is no shorter. */
-function multiplyAdd(to: Uint8Array, factor: number, from: Uint8Array): void {
+/** Adds `factor` times `source` to `target`, which must be at least as long. */
+function multiplyAdd(target: Uint8Array, factor: number, source: Uint8Array): void {
   if (factor === 0) return;
   const products = new Uint8Array(256);
   for (let a = 1; a < 256; a++) products[a] = powers[logarithms[a]! + logarithms[factor]!]!;
-  for (let i = 0; i < from.length; i++) to[i]! ^= products[from[i]!]!;
+  for (let i = 0; i < source.length; i++) target[i]! ^= products[source[i]!]!;
 }
 
 /** Returns parity j of this data, which is as long as the longest block. */
 export function computeParity(data: readonly Uint8Array[], j: number): Uint8Array {
   const parity = new Uint8Array(Math.max(...data.map(({ length }) => length)));
-  data.forEach((block, i) => multiplyAdd(parity, factor(i, j), block));
+  data.forEach((block, i) => multiplyAdd(parity, coefficient(i, j), block));
   return parity;
 }
 
@@ -62,35 +62,35 @@ export function restore(
   data: readonly (Uint8Array | null)[],
   parities: ReadonlyMap<number, Uint8Array>,
 ): Uint8Array[] {
-  const missing = data.flatMap((block, i) => block === null ? [i] : []);
-  const rows = [...parities].slice(0, missing.length).map(([j, parity]) => {
+  const missingIndexes = data.flatMap((block, i) => block === null ? [i] : []);
+  const rows = [...parities].slice(0, missingIndexes.length).map(([j, parity]) => {
     const sum = parity.slice();
-    data.forEach((block, i) => block !== null && multiplyAdd(sum, factor(i, j), block));
-    return { factors: missing.map((i) => factor(i, j)), sum };
+    data.forEach((block, i) => block !== null && multiplyAdd(sum, coefficient(i, j), block));
+    return { factors: missingIndexes.map((i) => coefficient(i, j)), sum };
   });
   // Gauss-Jordan elimination. No pivot is 0, because all minors of a Cauchy matrix are non-zero.
   rows.forEach((row, r) => {
-    scale(row, inverse(row.factors[r]!));
-    for (const other of rows) if (other !== row) subtract(other, other.factors[r]!, row);
+    scaleRow(row, inverse(row.factors[r]!));
+    for (const other of rows) if (other !== row) subtractRow(other, other.factors[r]!, row);
   });
   return rows.map(({ sum }) => sum);
 }
 
 /** A linear equation: the missing blocks times these factors add up to `sum`. */
-interface Row {
+interface Equation {
   factors: number[];
   sum: Uint8Array;
 }
 
-function scale(row: Row, factor: number): void {
-  const before = { ...row };
+function scaleRow(row: Equation, factor: number): void {
+  const original = { ...row };
   row.factors = row.factors.map(() => 0);
   row.sum = new Uint8Array(row.sum.length);
-  subtract(row, factor, before);
+  subtractRow(row, factor, original);
 }
 
-/** In GF(256), subtraction is addition. */
-function subtract(row: Row, factor: number, other: Row): void {
+/** Subtracts `factor` times `other` from `row`. In GF(256), subtraction is addition. */
+function subtractRow(row: Equation, factor: number, other: Equation): void {
   const factors = Uint8Array.from(row.factors);
   multiplyAdd(factors, factor, Uint8Array.from(other.factors));
   row.factors = [...factors];

@@ -5,11 +5,12 @@ import { integer, messages, optional, type Shape } from "../../codec/validation.
 import { MAX_SEQ } from "../protocol/frame.ts";
 
 /**
- * Asks a process to reply once it is this member of this group, and to keep the connection open.
+ * Asks a process to confirm that it is the given member of the given group, as soon as it is, and
+ * to keep the connection open.
  */
 export interface Watch {
   readonly type: "watch";
-  /** The group number, which only the group knows: 1 to 2^48 - 1. */
+  /** The group number, known only to members: 1 to 2^48 - 1. */
   readonly group: number;
   readonly id: number;
   /** The identity that the member sent in `here` on an earlier connection. */
@@ -28,7 +29,6 @@ export interface Exited {
   readonly type: "exited";
 }
 
-/** The fields of a {@linkcode Watch}. */
 export const watchFields: Shape<Omit<Watch, "type">> = {
   group: integer(1, 2 ** 48 - 1),
   id: integer(0, MAX_SEQ),

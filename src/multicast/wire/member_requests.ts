@@ -19,8 +19,8 @@ import {
 import type { GroupStatus, Removal } from "../protocol/discovery/group_status.ts";
 
 /**
- * `terms` is the hash of the group's title and settings. It guards against an address that has
- * passed to a member of another group.
+ * `terms` (a wire name) is the hash of the group's title and settings. It guards against an address
+ * that has passed to a member of another group.
  */
 export type MemberRequest =
   | { readonly type: "status" }
@@ -33,7 +33,10 @@ export type MemberRequest =
     readonly processes: readonly ExitedProcess[];
   };
 
-/** The member ID distinguishes it from a later process with the same name and address. */
+/**
+ * A process that has exited. The member ID distinguishes it from a later process with the same name
+ * and address.
+ */
 export interface ExitedProcess extends NamedAddress {
   readonly id?: number | undefined;
 }
@@ -63,7 +66,7 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly title: string | null;
   readonly terms: number;
   readonly view: ReportedView | null;
-  /** The number of messages of the group's sequence that it has; null if it doesn't count them. */
+  /** The number of the group's messages that the process has; null if it doesn't count them. */
   readonly position: number | null;
 }
 
@@ -73,8 +76,8 @@ export type MemberReply =
   | { readonly type: "ok" }
   | { readonly type: "error"; readonly reason: string };
 
-/** More than any view has. */
-const MAX_NAMES = 4096;
+/** More entries than any view has. */
+const MAX_LIST_LENGTH = 4096;
 
 const name = inUtf8(text(1, 64));
 const uint32 = integer(0, 2 ** 32 - 1);
@@ -90,7 +93,10 @@ export const decodeMemberRequest: (value: unknown) => MemberRequest = messages<M
   remove: { terms: uint32, name },
   exited: {
     terms: uint32,
-    processes: array(record<ExitedProcess>({ name, address, id: optional(count) }), MAX_NAMES),
+    processes: array(
+      record<ExitedProcess>({ name, address, id: optional(count) }),
+      MAX_LIST_LENGTH,
+    ),
   },
 });
 
@@ -109,11 +115,11 @@ export const decodeMemberReply: (value: unknown) => MemberReply = messages<Membe
     view: nullable(record<ReportedView>({
       group: count,
       number: count,
-      members: array(record<ViewEntry>({ name, id: uint32, address }), MAX_NAMES),
+      members: array(record<ViewEntry>({ name, id: uint32, address }), MAX_LIST_LENGTH),
     })),
-    waitingFor: array(name, MAX_NAMES),
+    waitingFor: array(name, MAX_LIST_LENGTH),
     reason: nullable(oneOf(["unreachable", "name-conflict", "outdated", "admission"])),
-    joiners: array(name, MAX_NAMES),
+    joiners: array(name, MAX_LIST_LENGTH),
     position: nullable(count),
   },
   outcome: { outcome: oneOf(["removed", "reachable", "unknown"]) },

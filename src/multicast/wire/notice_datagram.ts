@@ -1,11 +1,11 @@
 /**
- * Notices: the datagrams in which a receiver advertises its rate limit or reports its loss rate.
- * They are text, like probes, so that other programs ignore them:
+ * Feedback datagrams, in which a receiver advertises its rate limit or reports its loss rate. They
+ * are text, like probes, so that other programs ignore them:
  *
  * ```ts
- * import { encodeNotice } from "./notice_datagram.ts";
+ * import { encodeFeedback } from "./feedback_datagram.ts";
  *
- * const datagram = encodeNotice({ run: 0xc0ffee, from: 2, about: "pace", value: 1_500_000 });
+ * const datagram = encodeFeedback({ run: 0xc0ffee, from: 2, kind: "pace", value: 1_500_000 });
  * console.assert(new TextDecoder().decode(datagram) === "mpcomm pace c0ffee 2 1500000");
  * ```
  */
@@ -16,23 +16,23 @@ export interface Notice {
   readonly run: number;
   readonly from: ProcessId;
   /**
-   * `pace`: the bytes per second that the process accepts from each sender. `lost`: the addressee's
-   * lost datagrams per million.
+   * `pace`: a rate limit, in bytes per second from each sender. `lost`: a loss report, in lost
+   * datagrams per million. Both words are part of the wire format.
    */
   readonly about: "pace" | "lost";
   readonly value: number;
 }
 
 const PATTERN = /^mpcomm (pace|lost) ([0-9a-f]{1,12}) (\d{1,3}) ([1-9]\d{0,11})$/;
-const MAX_BYTES = 64;
+const MAX_FEEDBACK_BYTES = 64;
 
 export function encodeNotice({ run, from, about, value }: Notice): Uint8Array<ArrayBuffer> {
   return new TextEncoder().encode(`mpcomm ${about} ${run.toString(16)} ${from} ${value}`);
 }
 
-/** Returns null if the datagram isn't a notice. */
+/** Returns null if the datagram isn't feedback. */
 export function decodeNotice(datagram: Uint8Array): Notice | null {
-  if (datagram.length > MAX_BYTES) return null;
+  if (datagram.length > MAX_FEEDBACK_BYTES) return null;
   const [, about, run, from, value] = PATTERN.exec(new TextDecoder().decode(datagram)) ?? [];
   if (run === undefined) return null;
   return {

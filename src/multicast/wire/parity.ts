@@ -8,7 +8,7 @@ import { computeParity, MAX_BLOCKS, restore } from "./erasure_code.ts";
 
 /** The fields of a parity datagram, besides its clock. */
 export interface Parity {
-  /** The first segment, and the number of segments in each datagram. */
+  /** The first segment's number, and the number of segments in each datagram. */
   readonly firstSeq: number;
   readonly counts: readonly number[];
   /** The parity's index within its stripe. */
@@ -16,7 +16,7 @@ export interface Parity {
   readonly bytes: Uint8Array;
 }
 
-/** A run of consecutive datagrams. */
+/** A sequence of consecutive datagrams. */
 interface Stripe {
   readonly firstSeq: number;
   readonly counts: number[];
@@ -36,8 +36,8 @@ export class ParityEncoder {
     null;
 
   /** Adds an outgoing datagram's segments to the stripe with this number. */
-  add(number: number, firstSeq: number, count: number, part: Uint8Array): void {
-    const stripes = this.#stripes.getOrInsertComputed(number, () => []);
+  add(stripeNumber: number, firstSeq: number, count: number, part: Uint8Array): void {
+    const stripes = this.#stripes.getOrInsertComputed(stripeNumber, () => []);
     if (this.#stripes.size > 2) this.#stripes.delete(this.#stripes.keys().next().value!);
     let stripe = stripes.at(-1);
     if (stripe === undefined || stripe.parts.length === MAX_BLOCKS || firstSeq !== this.#nextSeq) {
@@ -50,25 +50,27 @@ export class ParityEncoder {
   }
 
   /** Returns the parities with this index for the stripe with this number. */
-  parities(number: number, index: number): readonly Parity[] {
-    if (this.#cache?.stripe !== number || this.#cache.index !== index) {
-      const parities = (this.#stripes.get(number) ?? []).map(({ firstSeq, counts, parts }) => ({
+  parities(stripeNumber: number, index: number): readonly Parity[] {
+    if (this.#cache?.stripe !== stripeNumber || this.#cache.index !== index) {
+      const parities = (this.#stripes.get(stripeNumber) ?? []).map((
+        { firstSeq, counts: segmentCounts, parts },
+      ) => ({
         firstSeq,
-        counts,
+        counts: segmentCounts,
         index,
         bytes: computeParity(parts, index),
       }));
-      this.#cache = { stripe: number, index, parities };
+      this.#cache = { stripe: stripeNumber, index, parities };
     }
     return this.#cache.parities;
   }
 }
 
-/** How much a receiver keeps per sender. */
-const KEPT_DATAGRAMS = 256;
-const KEPT_STRIPES = 16;
+/** The limits of a receiver's memory per sender. */
+const MAX_RETAINED_DATAGRAMS = 256;
+const MAX_RETAINED_STRIPES = 16;
 
-/** It stops keeping datagrams after this many without a parity. */
+/** A receiver stops retaining datagrams after this many without a parity. */
 const MAX_DATAGRAMS_WITHOUT_PARITY = 1024;
 
 /** The reconstructed segments, and any received ones between them. */
@@ -80,7 +82,7 @@ export interface RecoveredSegments {
 }
 
 /** The received parities of one stripe. */
-interface Parities {
+interface StripeParities {
   readonly counts: readonly number[];
   readonly byIndex: Map<number, Uint8Array>;
 }
@@ -88,8 +90,11 @@ interface Parities {
 /** Reconstructs one sender's lost datagrams. */
 export class ParityDecoder {
   /** The recent datagrams, by their first segment. */
-  readonly #parts = new Map<number, { readonly count: number; readonly part: Uint8Array }>();
-  readonly #stripes = new Map<number, Parities>();
+  readonly #recentDatagrams = new Map<
+    number,
+    { readonly count: number; readonly part: Uint8Array }
+  >();
+  readonly #stripes = new Map<number, StripeParities>();
   #datagramsUntilIdle = 0;
 
   /** Whether parities have arrived recently. */
@@ -100,48 +105,59 @@ export class ParityDecoder {
   /** Stores a received datagram's segments. */
   add(firstSeq: number, count: number, part: Uint8Array): void {
     if (--this.#datagramsUntilIdle <= 0) {
-      this.#parts.clear();
+      this.#recentDatagrams.clear();
       this.#stripes.clear();
       return;
     }
     // A retransmission may carry fewer segments.
-    if ((this.#parts.get(firstSeq)?.count ?? 0) > count) return;
-    // Copy the part, because a view would keep a block of many datagrams alive.
-    setBounded(this.#parts, firstSeq, { count, part: part.slice() }, KEPT_DATAGRAMS);
+    if ((this.#recentDatagrams.get(firstSeq)?.count ?? 0) > count) return;
+    // Copy the part, because a subarray would keep a buffer of many datagrams alive.
+    setBounded(
+      this.#recentDatagrams,
+      firstSeq,
+      { count, part: part.slice() },
+      MAX_RETAINED_DATAGRAMS,
+    );
   }
 
   /**
    * Handles a parity. Returns the segments that it reconstructs, or null if none are missing or
    * more parities are needed.
    */
-  recover({ firstSeq, counts, index, bytes }: Parity): RecoveredSegments | null {
+  recover({ firstSeq, counts: segmentCounts, index, bytes }: Parity): RecoveredSegments | null {
     this.#datagramsUntilIdle = MAX_DATAGRAMS_WITHOUT_PARITY;
-    const firsts = counts.map((_, i) => counts.slice(0, i).reduce((sum, n) => sum + n, firstSeq));
-    const parts = counts.map((count, i) => {
-      const kept = this.#parts.get(firsts[i]!);
-      return kept?.count === count && kept.part.length <= bytes.length ? kept.part : null;
+    const firstSeqs = segmentCounts.map((_, i) =>
+      segmentCounts.slice(0, i).reduce((sum, n) => sum + n, firstSeq)
+    );
+    const parts = segmentCounts.map((count, i) => {
+      const retained = this.#recentDatagrams.get(firstSeqs[i]!);
+      return retained?.count === count && retained.part.length <= bytes.length
+        ? retained.part
+        : null;
     });
-    const missing = parts.filter((part) => part === null).length;
-    if (missing === 0) return null;
+    const missingCount = parts.filter((part) => part === null).length;
+    if (missingCount === 0) return null;
     let stripe = this.#stripes.get(firstSeq);
     // All parities of a stripe have the same length.
-    const isSame = stripe?.counts.join() === counts.join() &&
+    const isSameStripe = stripe?.counts.join() === segmentCounts.join() &&
       stripe.byIndex.values().next().value!.length === bytes.length;
-    if (stripe === undefined || !isSame) stripe = { counts, byIndex: new Map() };
+    if (stripe === undefined || !isSameStripe) {
+      stripe = { counts: segmentCounts, byIndex: new Map() };
+    }
     stripe.byIndex.set(index, bytes.slice());
-    setBounded(this.#stripes, firstSeq, stripe, KEPT_STRIPES);
-    if (stripe.byIndex.size < missing) return null;
-    const restored = restore(parts, stripe.byIndex);
-    const from = parts.indexOf(null);
+    setBounded(this.#stripes, firstSeq, stripe, MAX_RETAINED_STRIPES);
+    if (stripe.byIndex.size < missingCount) return null;
+    const reconstructed = restore(parts, stripe.byIndex);
+    const start = parts.indexOf(null);
     const end = parts.lastIndexOf(null) + 1;
-    for (let i = from; i < end; i++) {
-      parts[i] ??= restored.shift()!;
-      this.add(firsts[i]!, counts[i]!, parts[i]!);
+    for (let i = start; i < end; i++) {
+      parts[i] ??= reconstructed.shift()!;
+      this.add(firstSeqs[i]!, segmentCounts[i]!, parts[i]!);
     }
     return {
-      firstSeq: firsts[from]!,
-      parts: parts.slice(from, end) as Uint8Array[],
-      counts: counts.slice(from, end),
+      firstSeq: firstSeqs[start]!,
+      parts: parts.slice(start, end) as Uint8Array[],
+      counts: segmentCounts.slice(start, end),
     };
   }
 }

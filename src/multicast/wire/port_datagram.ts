@@ -1,33 +1,33 @@
 /**
- * The datagrams in which members exchange their side ports. They are text, like probes, so that
- * older members ignore them:
+ * The datagrams in which members exchange their side ports: the additional UDP ports at which they
+ * receive. They are text, like probes, so that older members ignore them:
  *
  * ```ts
- * import { encodePorts } from "./port_datagram.ts";
+ * import { encodePortMessage } from "./port_datagram.ts";
  *
- * const question = encodePorts({ run: 0xc0ffee, from: 1, port: 7001, ports: null });
- * const answer = encodePorts({ run: 0xc0ffee, from: 2, port: 7001, ports: [41000, 41001] });
+ * const request = encodePortMessage({ run: 0xc0ffee, from: 1, port: 7001, ports: null });
+ * const reply = encodePortMessage({ run: 0xc0ffee, from: 2, port: 7001, ports: [41000, 41001] });
  * const text = new TextDecoder();
- * console.assert(text.decode(question) === "mpcomm ports? c0ffee 1 7001");
- * console.assert(text.decode(answer) === "mpcomm ports c0ffee 2 7001 41000 41001");
+ * console.assert(text.decode(request) === "mpcomm ports? c0ffee 1 7001");
+ * console.assert(text.decode(reply) === "mpcomm ports c0ffee 2 7001 41000 41001");
  * ```
  */
 
-/** A question or its answer. */
+/** A request or its reply. */
 export interface PortMessage {
   readonly run: number;
   /** The sender's process number. */
   readonly from: number;
-  /** The port at which the question arrives. */
+  /** The port at which the request arrives. */
   readonly port: number;
-  /** The sender's side ports in an answer; null in a question. */
+  /** The sender's side ports in a reply; null in a request. */
   readonly ports: readonly number[] | null;
 }
 
 export const MAX_SIDE_PORTS = 15;
 
 const PATTERN = /^mpcomm ports(\??) ([0-9a-f]{1,12}) (\d{1,10}) (\d{1,5})((?: \d{1,5})*)$/;
-const MAX_BYTES = 160;
+const MAX_MESSAGE_BYTES = 160;
 const MAX_PORT = 65_535;
 
 export function encodePorts({ run, from, port, ports }: PortMessage): Uint8Array<ArrayBuffer> {
@@ -43,18 +43,18 @@ export function encodePorts({ run, from, port, ports }: PortMessage): Uint8Array
 
 /** Returns null if the datagram isn't a port message. */
 export function decodePorts(datagram: Uint8Array): PortMessage | null {
-  if (datagram.length > MAX_BYTES) return null;
+  if (datagram.length > MAX_MESSAGE_BYTES) return null;
   const match = PATTERN.exec(new TextDecoder().decode(datagram));
   if (match === null) return null;
-  const [, mark, run, from, port, list] = match;
-  const ports = list!.split(" ").slice(1).map(Number);
-  const arePorts = [Number(port), ...ports].every((value) => value > 0 && value <= MAX_PORT);
-  const isQuestion = mark === "?";
-  if (!arePorts || ports.length > (isQuestion ? 0 : MAX_SIDE_PORTS)) return null;
+  const [, questionMark, run, from, port, portList] = match;
+  const ports = portList!.split(" ").slice(1).map(Number);
+  const arePortsValid = [Number(port), ...ports].every((value) => value > 0 && value <= MAX_PORT);
+  const isRequest = questionMark === "?";
+  if (!arePortsValid || ports.length > (isRequest ? 0 : MAX_SIDE_PORTS)) return null;
   return {
     run: parseInt(run!, 16),
     from: Number(from),
     port: Number(port),
-    ports: isQuestion ? null : ports,
+    ports: isRequest ? null : ports,
   };
 }

@@ -20,25 +20,29 @@ export interface Probe {
   readonly path: number;
 }
 
-const PROBE = "mpcomm probe ";
-export const PROBE_FIRST_BYTE = PROBE.charCodeAt(0);
+const PROBE_PREFIX = "mpcomm probe ";
+export const PROBE_FIRST_BYTE = PROBE_PREFIX.charCodeAt(0);
 /**
  * An answer is as long as its probe, so a forged source address gains no amplification. Answers
  * aren't answered.
  */
-const ANSWER = "mpcomm heard ";
+const ANSWER_PREFIX = "mpcomm heard ";
 const PATTERN = /^mpcomm (probe|heard) ([0-9a-f]{1,32}) (\d{1,9}) *$/;
 
 /** Returns a probe, padded to at least `bytes`. */
-export function encodeProbe(check: string, path: number, bytes: number): Uint8Array<ArrayBuffer> {
-  return new TextEncoder().encode(`${PROBE}${check} ${path}`.padEnd(bytes));
+export function encodeProbe(
+  checkId: string,
+  probeNumber: number,
+  bytes: number,
+): Uint8Array<ArrayBuffer> {
+  return new TextEncoder().encode(`${PROBE_PREFIX}${checkId} ${probeNumber}`.padEnd(bytes));
 }
 
 /** Returns null if the datagram is neither a probe nor an answer. */
 export function decodeProbe(bytes: Uint8Array): Probe | null {
-  const [, kind, check, path] = PATTERN.exec(new TextDecoder().decode(bytes)) ?? [];
-  if (check === undefined) return null;
-  return { isAnswer: kind === "heard", check, path: Number(path) };
+  const [, kind, checkId, probeNumber] = PATTERN.exec(new TextDecoder().decode(bytes)) ?? [];
+  if (checkId === undefined) return null;
+  return { isAnswer: kind === "heard", check: checkId, path: Number(probeNumber) };
 }
 
 /** Returns the answer to a probe, or null if the datagram isn't a probe. */
@@ -46,11 +50,11 @@ export function answerProbe(bytes: Uint8Array): Uint8Array<ArrayBuffer> | null {
   const probe = decodeProbe(bytes);
   if (probe === null || probe.isAnswer) return null;
   const answer = new Uint8Array(bytes);
-  answer.set(new TextEncoder().encode(ANSWER));
+  answer.set(new TextEncoder().encode(ANSWER_PREFIX));
   return answer;
 }
 
-/** A size probe's number encodes both its addressee and its size. */
+/** An MTU probe's number is its addressee times this radix, plus its size. */
 const SIZE_RADIX = 100_000;
 
 /** Returns a path MTU probe of this size for a process of a run. */
@@ -60,7 +64,7 @@ export function encodeSizeProbe(run: number, to: ProcessId, bytes: number): Uint
 
 /**
  * Returns the process and the size that an answer confirms, or null if the datagram isn't the
- * answer to a size probe of this run.
+ * answer to an MTU probe of this run.
  */
 export function decodeSizeAnswer(
   datagram: Uint8Array,

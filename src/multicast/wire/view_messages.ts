@@ -38,7 +38,7 @@ export const ViewKind = {
   terms: 61,
 } as const satisfies Readonly<Record<ViewMessageBody["type"], number>>;
 
-const KINDS: ReadonlySet<unknown> = new Set(Object.values(ViewKind));
+const MESSAGE_CODES: ReadonlySet<unknown> = new Set(Object.values(ViewKind));
 
 /** The maximum length of a host, so that a view of a full group still fits into a datagram. */
 export const MAX_MEMBER_HOST = 64;
@@ -67,11 +67,14 @@ const member = new Tuple<Member>({
 
 /** A non-empty list without duplicate processes. */
 const members: Codec<readonly Member[]> = {
-  write: (all) => all.map((each) => member.write(each)),
+  write: (memberList) => memberList.map((entry) => member.write(entry)),
   read(value, field) {
-    const read = array((each) => member.read(elements(each, member.length)), MAX_GROUP_SIZE);
-    const all = read(value, field);
-    if (all.length > 0 && new Set(all.map((each) => each.id)).size === all.length) return all;
+    const read = array((entry) => member.read(expectArray(entry, member.length)), MAX_GROUP_SIZE);
+    const memberList = read(value, field);
+    if (
+      memberList.length > 0 &&
+      new Set(memberList.map((entry) => entry.id)).size === memberList.length
+    ) return memberList;
     throw invalidField(field, "different members");
   },
 };
@@ -89,7 +92,7 @@ const accepted: Codec<Accepted | null> = {
   write: (value) => value === null ? [] : [value.ballot, ...successor.write(value.successor)],
   read(value, field) {
     if (Array.isArray(value) && value.length === 0) return null;
-    const [first, ...rest] = elements(value, 1 + successor.length);
+    const [first, ...rest] = expectArray(value, 1 + successor.length);
     return { ballot: ballot(first, field), successor: successor.read(rest) };
   },
 };
@@ -119,50 +122,52 @@ const body = new MessageTuples<ViewMessageBody>(ViewKind, {
 });
 
 /** The fields follow the format version and the kind. */
-const FIELDS_AT = 2;
+const FIELDS_OFFSET = 2;
 
 export function encodeViewMessage(message: ViewMessage): Uint8Array {
   const kind = ViewKind[message.body.type];
-  const head = envelope.write(message, [DATAGRAM_VERSION, kind]);
-  return encodeValue(body.write(message.body, head)).slice(); // The library reuses its buffer.
+  const header = envelope.write(message, [DATAGRAM_VERSION, kind]);
+  return encodeValue(body.write(message.body, header)).slice(); // The library reuses its buffer.
 }
 
 /** Whether a datagram claims to be a membership message rather than a frame. */
 export function isViewDatagram(bytes: Uint8Array): boolean {
-  // An array of 16 or more elements has a three-byte header, but none of these messages has that
-  // many.
-  return bytes[1] === DATAGRAM_VERSION && KINDS.has(bytes[2]);
+  // The offsets assume a one-byte array header. An array of 16 or more elements has a longer one,
+  // but none of these messages has that many.
+  return bytes[1] === DATAGRAM_VERSION && MESSAGE_CODES.has(bytes[2]);
 }
 
 /**
- * Decodes datagrams for which {@linkcode isViewDatagram} holds.
+ * Decodes a datagram for which {@linkcode isViewDatagram} is true.
  *
- * @throws {SyntaxError | TypeError} saying what is wrong.
+ * @throws {SyntaxError | TypeError} naming the invalid part.
  */
 export function decodeViewMessage(bytes: Uint8Array): ViewMessage {
   const value = decodeValue(bytes);
-  if (!Array.isArray(value) || value.length < FIELDS_AT + envelope.length) {
+  if (!Array.isArray(value) || value.length < FIELDS_OFFSET + envelope.length) {
     throw invalidField("message", "an array with all its fields");
   }
   const message = {
-    ...envelope.read(value, FIELDS_AT),
-    body: body.read(value[1], value, FIELDS_AT + envelope.length),
+    ...envelope.read(value, FIELDS_OFFSET),
+    body: body.read(value[1], value, FIELDS_OFFSET + envelope.length),
   };
-  check(message.body);
+  validateBody(message.body);
   return message;
 }
 
 /** Checks the constraints between fields. */
-function check(body: ViewMessageBody): void {
-  if (body.type === "decided" || body.type === "propose") checkSuccessor(body.successor);
-  if (body.type === "frozen" && body.accepted !== null) checkSuccessor(body.accepted.successor);
+function validateBody(body: ViewMessageBody): void {
+  if (body.type === "decided" || body.type === "propose") validateSuccessor(body.successor);
+  if (body.type === "frozen" && body.accepted !== null) validateSuccessor(body.accepted.successor);
 }
 
-function checkSuccessor({ members: all, joiners }: Successor): void {
-  if (joiners.some((p) => p >= all.length)) throw invalidField("newcomers", "places of members");
+function validateSuccessor({ members: memberList, joiners }: Successor): void {
+  if (joiners.some((p) => p >= memberList.length)) {
+    throw invalidField("newcomers", "places of members");
+  }
 }
 
-function elements(value: unknown, length: number): readonly unknown[] {
+function expectArray(value: unknown, length: number): readonly unknown[] {
   if (Array.isArray(value) && value.length === length) return value;
   throw invalidField("value", `an array of ${length} elements`);
 }

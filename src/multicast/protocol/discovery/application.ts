@@ -22,7 +22,7 @@ export interface RestoreResult {
   readonly conflict?: string | undefined;
 }
 
-/** The methods must not call back into the group. */
+/** The application of a named group. Its methods must not call back into the group. */
 export interface Application {
   /** Whether the application has delivered messages that would be lost with its state. */
   readonly hasHistory: boolean;

@@ -1,6 +1,6 @@
 /**
- * Reports a named group's events to the application. It suppresses duplicates, and reports the end
- * of a blockage only once that is certain.
+ * Reports a named group's events to the application. Duplicates are suppressed, and a restored
+ * quorum is reported only once it is certain.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -16,15 +16,15 @@ const MAX_REMEMBERED_WARNINGS = 1000;
 
 export class EventNotifier {
   readonly #application: Pick<Application, "onEvent">;
-  readonly #warned = new Set<string>();
-  #waiting = "";
-  #blocked = "";
-  #isCutOff = false;
-  /** Whether the others are reachable again but that hasn't been reported yet; and since when. */
-  #isHealing = false;
-  #healedAt: Millis = Infinity;
+  readonly #reportedWarnings = new Set<string>();
+  #lastWaitingKey = "";
+  #lastNoQuorumKey = "";
+  #hasReportedNoQuorum = false;
+  /** Whether the others are reachable again but that hasn't been reported yet, and since when. */
+  #isRestorePending = false;
+  #reachableSince: Millis = Infinity;
 
-  /** Suppresses all events, because the process is only in the group to leave it. */
+  /** Suppresses all events. Set while the process stays in the group only in order to leave. */
   isMuted = false;
 
   constructor(application: Pick<Application, "onEvent">) {
@@ -33,7 +33,7 @@ export class EventNotifier {
 
   /** Whether `tick` has to be called regularly. */
   get needsPolling(): boolean {
-    return this.#isHealing;
+    return this.#isRestorePending;
   }
 
   emit(...events: readonly NamedGroupEvent[]): void {
@@ -41,48 +41,50 @@ export class EventNotifier {
     for (const event of events) this.#application.onEvent(event);
   }
 
-  /** Reports that this process is outside, and whom it waits for. */
+  /** Reports that this process isn't a member yet, and which processes it is waiting for. */
   waiting(awaited: Awaited): void {
-    const text = awaited.names.length === 0 ? "" : JSON.stringify(awaited);
-    if (text === this.#waiting) return;
-    this.#waiting = text;
+    const key = awaited.names.length === 0 ? "" : JSON.stringify(awaited);
+    if (key === this.#lastWaitingKey) return;
+    this.#lastWaitingKey = key;
     this.emit({ type: "waiting", ...awaited });
   }
 
   /**
-   * Reports that this process has no quorum. An empty list isn't reported yet, since the process
-   * may have been excluded.
+   * Reports that this process has no quorum. Empty `names` means that all members are reachable
+   * again. `tick` reports that later, in case this process was excluded meanwhile.
    */
   blocked({ names, reason = "unreachable" }: Awaited): void {
-    const text = names.length === 0 ? "" : JSON.stringify([names, reason]);
-    if (text === this.#blocked) return;
-    this.#blocked = text;
-    this.#isHealing = names.length === 0;
-    this.#healedAt = Infinity;
-    if (this.#isHealing) return;
-    this.#isCutOff = true;
+    const key = names.length === 0 ? "" : JSON.stringify([names, reason]);
+    if (key === this.#lastNoQuorumKey) return;
+    this.#lastNoQuorumKey = key;
+    this.#isRestorePending = names.length === 0;
+    this.#reachableSince = Infinity;
+    if (this.#isRestorePending) return;
+    this.#hasReportedNoQuorum = true;
     this.emit({ type: "blocked", names, reason });
   }
 
   /** Reports that this process is in a view with a quorum. */
   unblocked(): void {
-    this.#blocked = "";
-    this.#isHealing = false;
-    if (this.#isCutOff) this.emit({ type: "blocked", names: [] });
-    this.#isCutOff = false;
+    this.#lastNoQuorumKey = "";
+    this.#isRestorePending = false;
+    if (this.#hasReportedNoQuorum) this.emit({ type: "blocked", names: [] });
+    this.#hasReportedNoQuorum = false;
   }
 
-  /** Reports the end of a blockage once no exclusion has followed it. */
-  tick(now: Millis, isOutside: boolean): void {
-    if (!this.#isHealing || isOutside) return;
-    this.#healedAt = Math.min(this.#healedAt, now);
-    if (now - this.#healedAt >= EXCLUSION_NOTICE_MS) this.unblocked();
+  /** Reports the restored quorum once enough time has passed without an exclusion. */
+  tick(now: Millis, isNonMember: boolean): void {
+    if (!this.#isRestorePending || isNonMember) return;
+    this.#reachableSince = Math.min(this.#reachableSince, now);
+    if (now - this.#reachableSince >= EXCLUSION_NOTICE_MS) this.unblocked();
   }
 
   /** Reports a warning, unless the same one was reported before. */
-  warn(reason: string, isTaken = false): void {
-    if (this.#warned.size >= MAX_REMEMBERED_WARNINGS || this.#warned.has(reason)) return;
-    this.#warned.add(reason);
-    this.emit({ type: "warning", reason, isTaken });
+  warn(reason: string, isNameTaken = false): void {
+    if (
+      this.#reportedWarnings.size >= MAX_REMEMBERED_WARNINGS || this.#reportedWarnings.has(reason)
+    ) return;
+    this.#reportedWarnings.add(reason);
+    this.emit({ type: "warning", reason, isTaken: isNameTaken });
   }
 }

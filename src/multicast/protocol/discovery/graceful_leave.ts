@@ -29,15 +29,16 @@ export class GracefulLeave {
   }
 
   /**
-   * Decides the next step. The leave request is sent once no message can be lost by it. If the
+   * Decides the next step. The leave request is sent once leaving can't lose a message. If the
    * request or the messages don't get through, the member eventually abandons the group.
    */
   decide(
-    { isDone, isAlone, isProviding }: LeaveConditions,
+    { isDone: areMessagesDelivered, isAlone: cannotRequestLeave, isProviding: isProvidingState }:
+      LeaveConditions,
     now: Millis,
   ): "wait" | "request-leave" | "abandon" {
-    this.#isRequested ||= isDone;
-    const isStuck = (this.#isRequested || isAlone) && !isProviding;
+    this.#isRequested ||= areMessagesDelivered;
+    const isStuck = (this.#isRequested || cannotRequestLeave) && !isProvidingState;
     this.#stuckSince = isStuck ? Math.min(this.#stuckSince, now) : Infinity;
     if (now - this.#stuckSince >= LEAVE_TIMEOUT_MS) return "abandon";
     return this.#isRequested ? "request-leave" : "wait";
@@ -48,14 +49,14 @@ export class GracefulLeave {
 export interface Losses {
   /** The number of its messages that haven't been delivered. */
   readonly undelivered: number;
-  /** Whether it has delivered messages of its own that the others may be missing. */
+  /** Whether the process has delivered some of its own messages that the others may be missing. */
   readonly hasUnconfirmed: boolean;
   /**
    * Whether a second group of the same name continues, possibly without the messages delivered
    * here.
    */
   readonly isUnmerged: boolean;
-  /** The joiners that were waiting for the state, of which it has the only copy. */
+  /** The joiners that were waiting for the state, of which this process has the only copy. */
   readonly joiners: readonly string[];
   /** The members that didn't confirm that they keep the state. */
   readonly unreachable: readonly string[];
@@ -63,12 +64,18 @@ export interface Losses {
 
 /** Describes in one line why a leave failed. Returns null if nothing was lost. */
 export function describeLosses(losses: Losses): string | null {
-  const { undelivered, hasUnconfirmed, isUnmerged, joiners, unreachable } = losses;
+  const {
+    undelivered: undeliveredCount,
+    hasUnconfirmed: hasUnconfirmedMessages,
+    isUnmerged,
+    joiners,
+    unreachable,
+  } = losses;
   const parts: string[] = [];
-  if (undelivered > 0) {
-    const messages = undelivered === 1 ? "message was" : `${undelivered} messages were`;
-    parts.push(`its last ${messages} not delivered, and may be lost`);
-  } else if (hasUnconfirmed) parts.push("the other members may lack its last messages");
+  if (undeliveredCount > 0) {
+    const subject = undeliveredCount === 1 ? "message was" : `${undeliveredCount} messages were`;
+    parts.push(`its last ${subject} not delivered, and may be lost`);
+  } else if (hasUnconfirmedMessages) parts.push("the other members may lack its last messages");
   if (isUnmerged) {
     parts.push("a second group of this name goes on, and may lack the messages of this one");
   }

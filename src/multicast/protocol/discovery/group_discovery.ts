@@ -2,6 +2,8 @@
  * Group discovery: decides which view-synchronous group a process belongs to. The process joins an
  * existing group, or creates one if the bootstrap rules select it. If two groups with one name
  * exist, one yields and merges into the other. A group that can never make progress is abandoned.
+ *
+ * Chats and program groups follow different rules; see `NamedGroupOptions.preventsSplitBrain`.
  */
 
 import { RetryTimer } from "../../../base/backoff.ts";
@@ -32,12 +34,12 @@ import type { Roster } from "./roster.ts";
 import { isSmaller, type Side, yieldDelayMs } from "./split_brain.ts";
 import { Streaks } from "./streaks.ts";
 
-/** How often a group's first member announces the group, in order to find a second one. */
+/** How often a group's first member announces the group, so that duplicates find each other. */
 const ANNOUNCE_INTERVAL_MS: Millis = 1000;
 
 /**
- * The same for a program group with a members file. A member that restarts with another file may
- * list no running member, and must learn of the group before it creates an empty one.
+ * The announcement interval of a program group with a members file. A member may restart with a
+ * file that lists no running member, and must learn of the group before it creates an empty one.
  */
 const FAST_ANNOUNCE_INTERVAL_MS: Millis = 150;
 
@@ -48,8 +50,8 @@ const FAST_ANNOUNCE_INTERVAL_MS: Millis = 150;
 const MERGE_TIMEOUT_MS: Millis = 2500;
 
 /**
- * A process with another members file adopts this one's list within this time, if their terms
- * agree.
+ * A process with a different members file adopts this process's list within this time, if their
+ * other settings agree.
  */
 const ADOPT_TIMEOUT_MS: Millis = 1000;
 
@@ -57,7 +59,7 @@ const ADOPT_TIMEOUT_MS: Millis = 1000;
  * A joiner abandons its view if the state providers have been unreachable for this long. Any joiner
  * that has received the state has taken over by then.
  */
-const ORPHAN_TIMEOUT_MS: Millis = 3000;
+const PROVIDER_TIMEOUT_MS: Millis = 3000;
 
 /** What discovery needs from the `NamedGroup` that owns it. */
 export interface DiscoveryContext {
@@ -66,7 +68,7 @@ export interface DiscoveryContext {
   readonly roster: Roster;
   /** Receives the output of whichever group the process is in. */
   readonly upcalls: Pick<ViewSyncOutbox, "deliver" | "save" | "restore" | "onEvent">;
-  /** Called when the process abandons a group, whose messages in flight have to be sent again. */
+  /** Called when the process abandons a group. Its messages in flight have to be sent again. */
   onGroupDiscarded(): void;
   /** Whether the process wants to leave, and has nothing more to send. */
   isDone(): boolean;
@@ -84,84 +86,85 @@ export class GroupDiscovery {
   readonly #groupOutbox: ViewSyncOutbox;
   readonly #bootstrap: Bootstrap;
   readonly #recovery: Recovery;
-  readonly #numbers: GroupNumbers;
+  readonly #groupNumbers: GroupNumbers;
   readonly #announceTimer: RetryTimer;
   readonly #relayTimer = new RetryTimer(ANNOUNCE_INTERVAL_MS / 2, ANNOUNCE_INTERVAL_MS / 2);
   /**
-   * Limits the join requests to groups with another list, whose answers may look like
-   * announcements.
+   * Rate-limits join requests to groups with a different list of members, whose answers may look
+   * like announcements and trigger further requests.
    */
-  readonly #inquiryTimer = new RetryTimer(
+  readonly #joinRequestTimer = new RetryTimer(
     FAST_ANNOUNCE_INTERVAL_MS / 2,
     FAST_ANNOUNCE_INTERVAL_MS / 2,
   );
   #group: ViewSyncGroup;
-  /** This process's counts in earlier groups. */
-  #earlierCounts: GroupCounts = EMPTY_GROUP_STATS;
+  /** This process's message counts in earlier groups. */
+  #earlierGroupCounts: GroupCounts = EMPTY_GROUP_STATS;
   /** The number of the group that this process was last in; 0 if none. */
   #formerGroup = 0;
   /**
-   * In a strict group, the number of this process's last view: the process with the highest one
-   * recreates the group. Otherwise 0, since members then resend the messages that the others are
+   * In a program group, the number of this process's last view: the process with the highest one
+   * recreates the group. Always 0 in a chat, whose members resend the messages that the others are
    * missing.
    */
   #lastView = 0;
-  #isOutside = true;
-  /** Whether a strict group has just excluded this process. */
+  #isNonMember = true;
+  /** Whether a program group has just excluded this process. */
   #wasExcluded = false;
-  /** The run numbers of open channels. */
-  readonly #runs = new Set<number>();
+  readonly #openRunNumbers = new Set<number>();
   /** Whether this process may create a group even though no other process requests to join. */
-  #mayCreate = true;
+  #mayCreateAlone = true;
   /** Tracks joiners that use a member's name. This process may be one of them. */
   readonly #nameConflicts: NameConflicts;
   /** The processes that use the same group name with different settings. */
-  readonly #mismatches = new Streaks();
+  readonly #settingsMismatches = new Streaks();
   /** The other groups with this name, by group number. */
-  readonly #rivals = new Streaks();
-  /** When this process was last outside, had its view's state, or received a part of that state. */
-  #progressAt: Millis = -Infinity;
+  readonly #rivalGroups = new Streaks();
+  /** When this process last wasn't stuck in a state transfer, or received a part of the state. */
+  #lastProgressAt: Millis = -Infinity;
   #statePartCount = 0;
   /** Since when this process has waited for a state that no reachable member has. */
-  #orphanedAt: Millis = Infinity;
+  #orphanedSince: Millis = Infinity;
   /** Since when the winning group has answered this process without admitting it. */
-  #mergingAt: Millis = Infinity;
-  #isRefused = false;
+  #mergingSince: Millis = Infinity;
+  #isNameRefused = false;
   #now: Millis;
 
   /**
-   * Whether this process comes from another group of the same name, and hasn't been in a view
-   * since.
+   * Whether this process has left another group of the same name, and hasn't been in a view since.
    */
   isMerging = false;
   /** Whether the others may be missing messages that this process sent before it was excluded. */
   hasUnconfirmed = false;
 
   constructor(options: NamedGroupOptions, context: DiscoveryContext, now: Millis) {
-    const { self, kind, isStrict } = options;
+    const { self, kind, isStrict: preventsSplitBrain } = options;
     const { outbox } = context;
     this.#options = options;
     this.#context = context;
     this.#notifier = context.notifier;
     this.#roster = context.roster;
     this.#now = now;
-    this.#bootstrap = new Bootstrap({ isStatic: kind === "static", isStrict }, now);
-    const announceMs = isStrict && kind === "static"
+    this.#bootstrap = new Bootstrap(
+      { isStatic: kind === "static", isStrict: preventsSplitBrain },
+      now,
+    );
+    const announceMs = preventsSplitBrain && kind === "static"
       ? FAST_ANNOUNCE_INTERVAL_MS
       : ANNOUNCE_INTERVAL_MS;
     this.#announceTimer = new RetryTimer(announceMs, announceMs);
-    this.#nameConflicts = new NameConflicts(isStrict);
+    this.#nameConflicts = new NameConflicts(preventsSplitBrain);
     this.#recovery = new Recovery(this.#bootstrap);
-    this.#numbers = new GroupNumbers(options.list);
+    this.#groupNumbers = new GroupNumbers(options.list);
     this.#groupOutbox = {
       ...context.upcalls,
       open: (run, members, index) => {
-        this.#isOutside = false;
-        this.#runs.add(run);
+        this.#isNonMember = false;
+        this.#openRunNumbers.add(run);
         return outbox.open(run, members, index);
       },
       close: (run) => {
-        this.#runs.delete(run);
+        this.#openRunNumbers.delete(run);
         outbox.close(run);
       },
       sendViewMessage: (to, message) => this.#send(to, message),
@@ -178,17 +181,17 @@ export class GroupDiscovery {
   }
 
   get isOutside(): boolean {
-    return this.#isOutside;
+    return this.#isNonMember;
   }
 
-  /** Whether another process has this one's name, so that it won't be admitted. */
+  /** Whether another process already has this process's name, so that it won't be admitted. */
   get isRefused(): boolean {
-    return this.#isRefused;
+    return this.#isNameRefused;
   }
 
   /** Whether this process has recently seen a second group with its name. */
   get isSplit(): boolean {
-    return this.#rivals.isAnyRunning(this.#now);
+    return this.#rivalGroups.isAnyRunning(this.#now);
   }
 
   /** Whether this process is the first reachable member, which announces the group. */
@@ -199,20 +202,20 @@ export class GroupDiscovery {
 
   /** The current group's statistics, including the counts from earlier groups. */
   get stats(): GroupStats {
-    return collectGroupStats(this.#group, this.#earlierCounts);
+    return collectGroupStats(this.#group, this.#earlierGroupCounts);
   }
 
   get contacts(): readonly Contact[] {
     return this.#bootstrap.contacts;
   }
 
-  /** Returns the processes that this one waits for, while it is outside or has no quorum. */
+  /** Returns the processes that this one waits for, while it is no member or has no quorum. */
   awaited(now: Millis): Awaited {
     const { self, minority } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
     if (minority === null) {
-      const awaited = this.#bootstrap.awaited(self, joiners, now);
-      if (awaited.names.length > 0 || this.#bootstrap.isAnswered(now)) return awaited;
+      const awaitedMembers = this.#bootstrap.awaited(self, joiners, now);
+      if (awaitedMembers.names.length > 0 || this.#bootstrap.isAnswered(now)) return awaitedMembers;
       return this.#recovery.awaitedOutside(joiners);
     }
     const { unreachable } = this.#roster;
@@ -227,12 +230,12 @@ export class GroupDiscovery {
    * that only that process has delivered are lost.
    */
   remove(name: string, now: Millis): Removal {
-    const { self, suspected, minority, isOutside } = this.#group;
+    const { self, suspected, minority, isOutside: isNonMember } = this.#group;
     const joiners = this.#group.pendingJoiners(now);
     const present = [self, ...minority?.survivors ?? this.#bootstrap.answering(now), ...joiners];
     const members = suspected.filter((member) => member.name === name);
     // If a process of this name was replaced, the request refers to the old one.
-    const isReplaced = this.contacts.some((each) => each.name === name && each.isSuperseded);
+    const isReplaced = this.contacts.some((other) => other.name === name && other.isSuperseded);
     const contacts = this.#bootstrap.absent(present)
       .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced));
     for (const member of members) this.#group.markDead(member);
@@ -241,7 +244,7 @@ export class GroupDiscovery {
     if (members.length === 0 && contacts.length === 0 && !wasAwaited) {
       return present.some((member) => member.name === name) ? "reachable" : "unknown";
     }
-    if (isOutside) this.#mayCreate = true;
+    if (isNonMember) this.#mayCreateAlone = true;
     return "removed";
   }
 
@@ -257,7 +260,7 @@ export class GroupDiscovery {
 
   setContacts(contacts: readonly Contact[], isComplete: boolean): void {
     if (!this.#bootstrap.setContacts(contacts, isComplete)) return;
-    if (this.#isOutside) this.#requestJoin([]);
+    if (this.#isNonMember) this.#requestJoin([]);
     else if (this.isFirst) this.#announce();
   }
 
@@ -266,17 +269,17 @@ export class GroupDiscovery {
     const { group, from, body } = message;
     if (from.id === this.#group.self.id) return true;
     if (body.type === "terms") this.#receiveTerms(message, body, now);
-    else if (!this.#numbers.includes(group)) this.#receiveForeign(message, now);
-    if (body.type === "terms" || !this.#numbers.includes(group)) return true;
-    // Joiners without a state must not keep each other on the list of a group that no longer
-    // exists.
-    if (body.type !== "join" || message.view > 0) this.#numbers.confirm(now);
+    else if (!this.#groupNumbers.includes(group)) this.#receiveFromOtherList(message, now);
+    if (body.type === "terms" || !this.#groupNumbers.includes(group)) return true;
+    // Only a process that has the state confirms an adopted list. Stateless joiners would otherwise
+    // keep each other on the list of a group that no longer exists.
+    if (body.type !== "join" || message.view > 0) this.#groupNumbers.confirm(now);
     if (body.type === "join") return this.#receiveJoin(message, isForwarded(from, body.heard), now);
     if (body.type === "inside" && !this.#receiveMemberList(message, body.members, now)) return true;
     return this.#group.receive(message, now);
   }
 
-  /** Starts a turn, in which the group delivers the deliverable messages. */
+  /** Starts an event loop turn: the group delivers the deliverable messages. */
   advance(now: Millis): void {
     this.#now = now;
     this.#bootstrap.tick(now);
@@ -284,16 +287,17 @@ export class GroupDiscovery {
   }
 
   /**
-   * Ends a turn: the group sends what is due, and discovery looks for another group if necessary.
+   * Ends an event loop turn: the group sends the frames that are due, and discovery looks for
+   * another group if necessary.
    */
   tick(now: Millis): void {
     this.#group.tick(now);
     this.#formerGroup = this.#group.view?.group ?? this.#formerGroup;
     if (this.#options.isStrict) this.#lastView = this.#group.view?.number ?? this.#lastView;
-    if (this.#mustAbandon(now)) this.#switchGroup(this.#laterJoiners(now), now);
+    if (this.#mustAbandonGroup(now)) this.#switchGroup(this.#joinersWithLaterView(now), now);
     if (this.#wasExcluded) this.#rejoin();
     this.#checkMergeTimeout(now);
-    if (this.#isOutside) this.#tryBootstrap(now);
+    if (this.#isNonMember) this.#tryBootstrap(now);
     else if (this.isFirst && this.#announceTimer.due(now)) this.#announce();
   }
 
@@ -301,7 +305,7 @@ export class GroupDiscovery {
     return this.#group.view?.members ?? [];
   }
 
-  /** Whether this process is in a program group that can't deliver. */
+  /** Whether this process is in a program group that has no quorum. */
   get #lacksQuorum(): boolean {
     return this.#options.isStrict && this.#roster.unreachable.length > 0;
   }
@@ -316,15 +320,15 @@ export class GroupDiscovery {
 
   #onEvent(event: ViewSyncEvent): void {
     if (event.type === "view") {
-      this.#mayCreate = this.isMerging = this.hasUnconfirmed = false;
+      this.#mayCreateAlone = this.isMerging = this.hasUnconfirmed = false;
       this.#recovery.reset();
       this.#bootstrap.forgetDead();
     }
     if (event.type === "outside") {
-      this.#isOutside = true;
+      this.#isNonMember = true;
       this.#wasExcluded = this.#options.isStrict;
       this.isMerging ||= this.isSplit;
-      this.#noteSuccessors(this.#group.successors);
+      this.#recordSuccessors(this.#group.successors);
     }
     this.#context.upcalls.onEvent(event);
     if (event.type !== "view") return;
@@ -340,7 +344,7 @@ export class GroupDiscovery {
       failureTimeoutMs = FAILURE_TIMEOUT_MS,
       paths,
       isAddressForwarded,
-      isStrict,
+      isStrict: preventsSplitBrain,
     } = this.#options;
     return new ViewSyncGroup(self, {
       order,
@@ -348,7 +352,7 @@ export class GroupDiscovery {
       failureTimeoutMs,
       isAddressForwarded,
       mayContinue: (minority) =>
-        isStrict &&
+        preventsSplitBrain &&
         this.#recovery.mayContinue(
           minority,
           this.#lastView,
@@ -363,19 +367,19 @@ export class GroupDiscovery {
    * Records that these members are in a later view, so that this process's state, if any, is
    * outdated.
    */
-  #noteSuccessors(members: readonly Member[]): void {
+  #recordSuccessors(members: readonly Member[]): void {
     if (this.#lastView > 0) this.#recovery.supersede(this.#group.self, members);
   }
 
   /** Discards the current group, and replaces it by one that hasn't joined yet. */
   #discardGroup(self: Member): void {
-    for (const run of this.#runs) this.#groupOutbox.close(run);
-    this.#isOutside = true;
+    for (const run of this.#openRunNumbers) this.#groupOutbox.close(run);
+    this.#isNonMember = true;
     this.#formerGroup = 0;
     this.#roster.unreachable = [];
     this.hasUnconfirmed ||= !this.#group.isSettled;
     this.#context.onGroupDiscarded();
-    this.#earlierCounts = collectGroupStats(this.#group, this.#earlierCounts);
+    this.#earlierGroupCounts = collectGroupStats(this.#group, this.#earlierGroupCounts);
     this.#group = this.#makeGroup(self);
   }
 
@@ -386,35 +390,35 @@ export class GroupDiscovery {
   }
 
   /**
-   * Whether the group has to be abandoned. That is so if the state provider failed before the
-   * transfer ended, or if the majority has died. A strict group without a quorum is abandoned only
+   * Whether the group has to be abandoned. That is the case if the state provider failed before the
+   * transfer ended, or if the majority has died. A program group without a quorum is abandoned only
    * when a joiner has a later view than the survivors.
    */
-  #mustAbandon(now: Millis): boolean {
+  #mustAbandonGroup(now: Millis): boolean {
     const { view, statePartCount } = this.#group;
-    const isProgressing = this.#isOutside || view !== null ||
+    const isProgressing = this.#isNonMember || view !== null ||
       statePartCount !== this.#statePartCount;
-    if (isProgressing) this.#progressAt = now;
+    if (isProgressing) this.#lastProgressAt = now;
     this.#statePartCount = statePartCount;
-    this.#orphanedAt = this.#group.isOrphaned ? Math.min(this.#orphanedAt, now) : Infinity;
-    if (this.#isOutside) return false;
-    if (now - this.#orphanedAt >= ORPHAN_TIMEOUT_MS) return true;
-    if (now - this.#progressAt >= this.#options.stateTimeoutMs) return true;
+    this.#orphanedSince = this.#group.isOrphaned ? Math.min(this.#orphanedSince, now) : Infinity;
+    if (this.#isNonMember) return false;
+    if (now - this.#orphanedSince >= PROVIDER_TIMEOUT_MS) return true;
+    if (now - this.#lastProgressAt >= this.#options.stateTimeoutMs) return true;
     if (!this.#options.isStrict) return this.#group.hasLostQuorum;
     return this.#roster.unreachable.length > 0 &&
       this.#bootstrap.isOutdated(this.#lastView, this.#group.pendingJoiners(now));
   }
 
   /** Returns the joiners that were in a later view than this process. */
-  #laterJoiners(now: Millis): Member[] {
+  #joinersWithLaterView(now: Millis): Member[] {
     return this.#group.pendingJoiners(now).filter((other) =>
       this.#bootstrap.isOutdated(this.#lastView, [other])
     );
   }
 
   /**
-   * Discards the excluded group's counts. If the majority died there, this process may have
-   * delivered messages that the current group doesn't have.
+   * Rejoins after an exclusion, with fresh message counts. If the group has since lost its
+   * majority, this process may have delivered messages that the group no longer has.
    */
   #rejoin(): void {
     this.#wasExcluded = false;
@@ -424,18 +428,18 @@ export class GroupDiscovery {
 
   /** Abandons the group, and joins another one as a new incarnation. */
   #switchGroup(members: readonly Member[], now: Millis): void {
-    if (members.length > 0) this.#noteSuccessors(members);
+    if (members.length > 0) this.#recordSuccessors(members);
     this.isMerging ||= this.isSplit;
     this.#discardGroup({ ...this.#group.self, incarnation: this.#group.self.incarnation + 1 });
-    this.#mayCreate = true;
+    this.#mayCreateAlone = true;
     this.#bootstrap.restart(now);
     this.#requestJoin(members);
   }
 
   /**
    * Sends this group's members to the contacts that may be in another group. View 0 marks the
-   * message as an announcement rather than an answer, since this process may not be able to hear
-   * them.
+   * message as an announcement. An answer would imply that this process can receive from the
+   * contact, which may not be so.
    */
   #announce(): void {
     const members = this.#announcedMembers;
@@ -445,9 +449,9 @@ export class GroupDiscovery {
   }
 
   #checkMergeTimeout(now: Millis): void {
-    const isWaiting = this.isMerging && this.#isOutside && this.#bootstrap.isAnswered(now);
-    this.#mergingAt = isWaiting ? Math.min(this.#mergingAt, now) : Infinity;
-    if (now - this.#mergingAt >= MERGE_TIMEOUT_MS && this.#context.hasHistory()) {
+    const isWaiting = this.isMerging && this.#isNonMember && this.#bootstrap.isAnswered(now);
+    this.#mergingSince = isWaiting ? Math.min(this.#mergingSince, now) : Infinity;
+    if (now - this.#mergingSince >= MERGE_TIMEOUT_MS && this.#context.hasHistory()) {
       this.#context.onMergeFailed();
     }
   }
@@ -455,19 +459,19 @@ export class GroupDiscovery {
   /** Creates a group if the bootstrap rules select this process. */
   #tryBootstrap(now: Millis): void {
     const { self } = this.#group;
-    const isFirst = !this.#roster.hasJoined;
+    const isAnnouncer = !this.#roster.hasJoined;
     const joiners = this.#group.pendingJoiners(now);
-    const isGivingUp = isFirst && this.#context.isDone();
-    const mayCreate = !isGivingUp && (this.#mayCreate || joiners.length > 0) &&
+    const isLeaving = isAnnouncer && this.#context.isDone();
+    const mayCreate = !isLeaving && (this.#mayCreateAlone || joiners.length > 0) &&
       this.#recovery.awaitedOutside(joiners).names.length === 0;
-    if (this.#lastView === 0) this.#numbers.expire(now);
+    if (this.#lastView === 0) this.#groupNumbers.expire(now);
     this.#bootstrap.recordLastView(self, this.#lastView);
-    const founders = mayCreate ? this.#bootstrap.founders(self, joiners, isFirst, now) : null;
+    const founders = mayCreate ? this.#bootstrap.founders(self, joiners, isAnnouncer, now) : null;
     if (founders !== null) {
-      this.#createGroup(this.#numbers.draw(this.#options.random), founders, now);
+      this.#createGroup(this.#groupNumbers.draw(this.#options.random), founders, now);
       this.#sendMemberList(joiners);
-      if (isFirst) this.#reportUnanswered([self, ...founders, ...joiners]);
-    } else if (isFirst || this.#options.isStrict) {
+      if (isAnnouncer) this.#reportUnanswered([self, ...founders, ...joiners]);
+    } else if (isAnnouncer || this.#options.isStrict) {
       this.#notifier.waiting(this.awaited(now));
     }
   }
@@ -482,28 +486,28 @@ export class GroupDiscovery {
    * Reports the contacts that didn't answer, since they may be in a group that this process can't
    * reach.
    */
-  #reportUnanswered(heard: readonly Member[]): void {
-    const names = this.#bootstrap.otherContacts(heard).map(({ name }) => name);
+  #reportUnanswered(heardIds: readonly Member[]): void {
+    const names = this.#bootstrap.otherContacts(heardIds).map(({ name }) => name);
     if (names.length > 0) this.#notifier.emit({ type: "unanswered", names });
   }
 
   #receiveJoin(message: ViewMessage, isForwarded: boolean, now: Millis): boolean {
-    const { from, group: wanted } = message;
+    const { from, group: requestedGroup } = message;
     const group = this.#group;
     this.#bootstrap.recordLastView(from, message.view);
-    const isNew = this.#isOutside &&
+    const isNewJoiner = this.#isNonMember &&
       !group.pendingJoiners(now).some((other) => isSameMember(other, from));
-    const isAny = wanted === this.#numbers.any;
-    if (!isAny && group.view !== null && group.view.group !== wanted) {
+    const isAnyGroup = requestedGroup === this.#groupNumbers.any;
+    if (!isAnyGroup && group.view !== null && group.view.group !== requestedGroup) {
       this.#sendMemberList([from]); // The group that the joiner wants may no longer exist.
       return true;
     }
-    const holder = this.#nameConflicts.holder(from, isForwarded, this.#members);
-    if (holder !== undefined && !this.#releaseName(holder)) {
-      return this.#rejectJoin(from, holder, now);
+    const nameHolder = this.#nameConflicts.holder(from, isForwarded, this.#members);
+    if (nameHolder !== undefined && !this.#releaseName(nameHolder)) {
+      return this.#rejectJoin(from, nameHolder, now);
     }
-    group.receive({ ...message, group: isAny ? 0 : wanted }, now);
-    if (isNew) this.#sendJoin(from);
+    group.receive({ ...message, group: isAnyGroup ? 0 : requestedGroup }, now);
+    if (isNewJoiner) this.#sendJoin(from);
     return true;
   }
 
@@ -511,41 +515,45 @@ export class GroupDiscovery {
    * Returns whether a joiner may take this member's name. A chat drops an unreachable member, since
    * two chats can merge. A program group needs proof that the member is dead.
    */
-  #releaseName(holder: Member): boolean {
-    if (this.#options.isStrict) return this.#group.minority!.dead.includes(holder);
-    const isCutOff = this.#roster.unreachable.includes(holder);
-    if (isCutOff) this.#group.suspect(holder);
-    return isCutOff;
+  #releaseName(nameHolder: Member): boolean {
+    if (this.#options.isStrict) return this.#group.minority!.dead.includes(nameHolder);
+    const isUnreachable = this.#roster.unreachable.includes(nameHolder);
+    if (isUnreachable) this.#group.suspect(nameHolder);
+    return isUnreachable;
   }
 
   /** Rejects a joiner whose name is taken. */
-  #rejectJoin(from: Member, holder: Member, now: Millis): boolean {
+  #rejectJoin(from: Member, nameHolder: Member, now: Millis): boolean {
     this.#sendMemberList([{ ...from, name: "" }]); // Without the name, the reply isn't routed to the holder's listed address.
-    if (this.#nameConflicts.recordRejection(from, holder, this.#group.self, now)) {
+    if (this.#nameConflicts.recordRejection(from, nameHolder, this.#group.self, now)) {
       this.#notifier.warn(`another process called ${from.name} tried to join, and was refused`);
     }
     return true;
   }
 
   /** Handles a message from a process with a different list of members. */
-  #receiveForeign({ from, view, body }: ViewMessage, now: Millis): void {
-    const { isStrict } = this.#options;
-    const isMismatch = !isStrict || this.#mismatches.observe(from.id, now) >= ADOPT_TIMEOUT_MS;
+  #receiveFromOtherList({ from, view, body }: ViewMessage, now: Millis): void {
+    const { isStrict: preventsSplitBrain } = this.#options;
+    const isMismatch = !preventsSplitBrain ||
+      this.#settingsMismatches.observe(from.id, now) >= ADOPT_TIMEOUT_MS;
     if (isMismatch && this.contacts.some(({ name }) => name === from.name)) {
       this.#notifier.warn(`${from.name} ${this.#mismatchDescription}`);
     }
-    if (!isStrict) return;
+    if (!preventsSplitBrain) return;
     this.#group.withdraw(from);
-    if (body.type === "join") this.#sendMemberList([from]); // The reply makes the sender warn too.
+    if (body.type === "join") this.#sendMemberList([from]); // The reply makes the sender print a warning too.
     const isAnnouncement = body.type === "inside" && view === 0;
     if (body.type === "join" || isAnnouncement) this.#sendTerms([from], 0);
-    // The sender's file lists this process. A join request makes it reply with its group's terms.
-    if (isAnnouncement && this.#isOutside && this.#inquiryTimer.due(now)) this.#sendJoin(from);
+    // The sender's members file lists this process. A join request makes the sender reply with its
+    // group's settings hash.
+    if (isAnnouncement && this.#isNonMember && this.#joinRequestTimer.due(now)) {
+      this.#sendJoin(from);
+    }
   }
 
   /**
-   * Handles the member list of a group with another members file. If the terms agree, it counts as
-   * this process's group.
+   * Handles the member list of a group with a different members file. If the settings hashes
+   * (`terms`) agree, that group counts as this process's own.
    */
   #receiveTerms(
     message: ViewMessage,
@@ -554,26 +562,26 @@ export class GroupDiscovery {
   ): void {
     const { group, view, from } = message;
     const { terms, members } = body;
-    if (terms !== this.#options.terms || this.#numbers.includes(group)) return;
-    this.#mismatches.end(from.id);
-    const current = this.#group.view;
+    if (terms !== this.#options.terms || this.#groupNumbers.includes(group)) return;
+    this.#settingsMismatches.end(from.id);
+    const currentView = this.#group.view;
     if (GroupNumbers.isAny(group)) {
-      // The sender is outside too. The process with the later view will create the group.
-      const isAhead = (view - this.#lastView || this.#numbers.any - group) > 0;
-      if (this.#isOutside && isAhead && !this.#bootstrap.isAnswered(now)) {
-        this.#numbers.adopt(group, now);
+      // The sender is in no group either. The process with the later view will create one.
+      const isAhead = (view - this.#lastView || this.#groupNumbers.any - group) > 0;
+      if (this.#isNonMember && isAhead && !this.#bootstrap.isAnswered(now)) {
+        this.#groupNumbers.adopt(group, now);
         this.#discardGroup(this.#group.self);
         this.#requestJoin([]);
       }
-    } else if (current !== null) {
-      if (view === 0) this.#sendTerms(members, current.number);
-      this.#relay(message, now);
-      this.#resolveSplitBrain(current, { group, members }, now);
-    } else if (this.#isOutside && !this.#bootstrap.isAnswered(now)) {
+    } else if (currentView !== null) {
+      if (view === 0) this.#sendTerms(members, currentView.number);
+      this.#relayAnnouncement(message, now);
+      this.#resolveSplitBrain(currentView, { group, members }, now);
+    } else if (this.#isNonMember && !this.#bootstrap.isAnswered(now)) {
       this.isMerging ||= this.#lastView > 0;
-      this.#numbers.adopt(group, now);
+      this.#groupNumbers.adopt(group, now);
       this.#bootstrap.recordGroup(from, members, false, now);
-      this.#noteSuccessors(members);
+      this.#recordSuccessors(members);
       this.#discardGroup(this.#group.self);
       this.#requestJoin(members);
     }
@@ -584,18 +592,19 @@ export class GroupDiscovery {
    * group.
    */
   #receiveMemberList(message: ViewMessage, members: readonly Member[], now: Millis): boolean {
-    if (this.#isOutside) return this.#receiveMemberListOutside(message, members, now);
+    if (this.#isNonMember) return this.#receiveMemberListAsNonMember(message, members, now);
     const { group, view, from } = message;
-    const current = this.#group.view;
-    if (current === null) return true;
-    const isSameGroup = group === current.group;
-    const isOwnMember = ({ id }: Member) => current.members.some((member) => member.id === id);
+    const currentView = this.#group.view;
+    if (currentView === null) return true;
+    const isSameGroup = group === currentView.group;
+    const isOwnMember = ({ id }: Member) => currentView.members.some((member) => member.id === id);
     const listsSelf = members.some(({ id }) => id === this.#group.self.id);
-    // Two branches may share a joiner that both have admitted.
+    // A group may have split into two branches, which can share a joiner that both admitted.
     if (isSameGroup && (isOwnMember(from) || listsSelf)) return true;
     // A group has two branches if an operator has removed live members. Usually a lower view number
-    // only means that a member has missed the later views. Either way, that side yields.
-    if (isSameGroup && view > current.number) {
+    // only means that a member has missed the later views. Either way, the side with the lower view
+    // number yields.
+    if (isSameGroup && view > currentView.number) {
       this.isMerging ||= !this.#lacksQuorum && !members.some(isOwnMember);
       return true;
     }
@@ -603,35 +612,38 @@ export class GroupDiscovery {
     const mayAnswer = !isSameGroup || !this.#lacksQuorum;
     if (view === 0 && mayAnswer) {
       for (const other of this.#options.isStrict ? members : [from]) {
-        this.#sendBody(other, current.number, { type: "inside", members: this.#announcedMembers });
+        this.#sendBody(other, currentView.number, {
+          type: "inside",
+          members: this.#announcedMembers,
+        });
       }
     }
-    if (isSameGroup && view < current.number && !this.#lacksQuorum) return true;
-    if (this.#options.isStrict && !isSameGroup) this.#relay(message, now);
-    this.#resolveSplitBrain(current, { group, members }, now);
+    if (isSameGroup && view < currentView.number && !this.#lacksQuorum) return true;
+    if (this.#options.isStrict && !isSameGroup) this.#relayAnnouncement(message, now);
+    this.#resolveSplitBrain(currentView, { group, members }, now);
     return false;
   }
 
-  /** Like `#receiveMemberList`, while this process is outside. */
-  #receiveMemberListOutside(
+  /** Like `#receiveMemberList`, while this process is in no view. */
+  #receiveMemberListAsNonMember(
     { group, view, from }: ViewMessage,
     members: readonly Member[],
     now: Millis,
   ): boolean {
     const { self } = this.#group;
-    const { isStrict, isAddressForwarded = false } = this.#options;
+    const { isStrict: preventsSplitBrain, isAddressForwarded = false } = this.#options;
     // The announcement of a group without a quorum lists fewer members than its answers do.
     const isAnswering = this.#bootstrap.answering(now).some(({ id }) => id === from.id);
-    if (isStrict && view === 0 && isAnswering) return true;
+    if (preventsSplitBrain && view === 0 && isAnswering) return true;
     this.#bootstrap.recordGroup(from, members, view > 0, now);
-    if (view >= this.#lastView) this.#noteSuccessors(members);
-    const holder = this.#nameConflicts.holder(self, isAddressForwarded, members);
-    if (holder === undefined) this.#nameConflicts.clear(self);
+    if (view >= this.#lastView) this.#recordSuccessors(members);
+    const nameHolder = this.#nameConflicts.holder(self, isAddressForwarded, members);
+    if (nameHolder === undefined) this.#nameConflicts.clear(self);
     else {
-      if (this.#nameConflicts.recordRejection(self, holder, from, now)) this.#reportNameTaken();
-      // A rejection is sent to this process's own address, so it doesn't show that frames would
-      // arrive.
-      if (isStrict) {
+      if (this.#nameConflicts.recordRejection(self, nameHolder, from, now)) this.#reportNameTaken();
+      // A rejection is sent to the request's source address, so it doesn't prove that frames would
+      // reach this process. View 0 keeps it from counting as an answer.
+      if (preventsSplitBrain) {
         this.#group.receive({ group, view: 0, from, body: { type: "inside", members } }, now);
       }
       return false;
@@ -650,11 +662,12 @@ export class GroupDiscovery {
   }
 
   /**
-   * Forwards another group's announcement to this group's members, since it may have reached only
-   * this one: the others' host names can resolve to members of that group. All members must yield
-   * together, or the rest would lose their quorum, or readmit this process.
+   * Forwards another group's announcement to this group's members. The announcement may have
+   * reached only this process, because the other members' host names can resolve to members of the
+   * other group. All members must yield together, or the rest would lose their quorum, or readmit
+   * this process.
    */
-  #relay({ group, from, body }: ViewMessage, now: Millis): void {
+  #relayAnnouncement({ group, from, body }: ViewMessage, now: Millis): void {
     const { self, view } = this.#group;
     if (this.#members.some(({ id }) => id === from.id) || !this.#relayTimer.due(now)) return;
     for (const member of this.#members) {
@@ -665,9 +678,9 @@ export class GroupDiscovery {
   }
 
   /** Handles a second group with this name, and yields to it if this side loses. */
-  #resolveSplitBrain(own: View, other: Side, now: Millis): void {
+  #resolveSplitBrain(ownView: View, other: Side, now: Millis): void {
     if (!this.#options.isStrict) {
-      if (isSmaller(own, other)) this.#switchGroup(other.members, now);
+      if (isSmaller(ownView, other)) this.#switchGroup(other.members, now);
       return;
     }
     const names = other.members.map(({ name }) => name).join(", ");
@@ -675,28 +688,29 @@ export class GroupDiscovery {
       `${names} formed a second group of this name; one of the two will give way`,
     );
     const hasHistory = this.#context.hasHistory();
-    const rank = this.#lacksQuorum ? "no quorum" : isSmaller(own, other) ? "smaller" : "larger";
-    const afterMs = yieldDelayMs(rank, hasHistory);
-    // The sizes change as members yield. The winner must not follow the first of them immediately.
-    if (afterMs === Infinity) this.#rivals.end(other.group);
-    if (this.#rivals.observe(other.group, now) < afterMs) return;
+    const rank = this.#lacksQuorum ? "no quorum" : isSmaller(ownView, other) ? "smaller" : "larger";
+    const delayMs = yieldDelayMs(rank, hasHistory);
+    // The group sizes change as members yield. Restart the delay while this side is winning, so
+    // that it doesn't yield as soon as the sizes flip.
+    if (delayMs === Infinity) this.#rivalGroups.end(other.group);
+    if (this.#rivalGroups.observe(other.group, now) < delayMs) return;
     if (!hasHistory) this.#lastView = 0;
     this.isMerging = true;
-    this.#numbers.adopt(other.group, now);
+    this.#groupNumbers.adopt(other.group, now);
     this.#switchGroup(other.members, now);
     this.#bootstrap.recordGroup(other.members[0]!, other.members, false, now);
   }
 
   /** Describes the settings that differ in a process with the same group name. */
   get #mismatchDescription(): string {
-    const { isStrict, kind } = this.#options;
-    if (!isStrict) return "has a different list of members, or a different manager";
+    const { isStrict: preventsSplitBrain, kind } = this.#options;
+    if (!preventsSplitBrain) return "has a different list of members, or a different manager";
     const list = kind === "static" ? "a different list of members, " : "a different ";
     return `has ${list}--order or --from-now-on: they must be the same for all`;
   }
 
   #reportNameTaken(): void {
-    this.#isRefused = true;
+    this.#isNameRefused = true;
     const { noun } = this.#options;
     const advice = this.#context.hasHistory()
       ? "it replaced this process during a partition, and may lack what this one delivered there"
@@ -705,19 +719,19 @@ export class GroupDiscovery {
   }
 
   /**
-   * Sends this group's terms and members to processes with another members file. They answer if
-   * `view` is 0. A former member that is outside sends only itself and its last view.
+   * Sends this group's settings hash and members to processes with a different members file. They
+   * answer if `view` is 0. A former member that is in no view sends only itself and its last view.
    */
   #sendTerms(to: readonly Member[], view: number): void {
     const { terms, kind } = this.#options;
     if (terms === undefined || kind !== "static" || this.#lastView === 0) return;
-    const isInside = this.#members.length > 0;
+    const isMember = this.#members.length > 0;
     const body = {
       type: "terms",
       terms,
-      members: isInside ? this.#announcedMembers : [this.#group.self],
+      members: isMember ? this.#announcedMembers : [this.#group.self],
     } as const;
-    for (const other of to) this.#sendBody(other, isInside ? view : this.#lastView, body);
+    for (const other of to) this.#sendBody(other, isMember ? view : this.#lastView, body);
   }
 
   #sendMemberList(to: readonly Member[]): void {
@@ -728,8 +742,8 @@ export class GroupDiscovery {
   }
 
   #sendJoin(to: Member): void {
-    const heard = this.#options.isAddressForwarded ? [this.#group.self.id] : [];
-    this.#sendBody(to, 0, { type: "join", heard });
+    const heardIds = this.#options.isAddressForwarded ? [this.#group.self.id] : [];
+    this.#sendBody(to, 0, { type: "join", heard: heardIds });
   }
 
   #sendBody(to: Member, view: number, body: ViewMessageBody): void {
@@ -742,13 +756,13 @@ export class GroupDiscovery {
   }
 
   /**
-   * Replaces "any group" by any group of this list, and adds the last view's number to a join
-   * request.
+   * Sends a message. Replaces group 0 by the wildcard of the current list, and adds the last view's
+   * number to a join request.
    */
   #send(to: Member, message: ViewMessage): void {
     this.#context.outbox.sendViewMessage(to, {
       ...message,
-      group: message.group || this.#numbers.any,
+      group: message.group || this.#groupNumbers.any,
       view: message.body.type === "join" ? this.#lastView : message.view,
     });
   }

@@ -13,13 +13,13 @@ const GROUPS_PER_LIST = 2 ** 24;
 const ADOPTION_TTL_MS: Millis = 2000;
 
 export class GroupNumbers {
-  readonly #own: number;
-  #list: number;
+  readonly #ownListId: number;
+  #listId: number;
   #confirmedAt: Millis = -Infinity;
 
-  /** @param list 1 to 2^24 - 1. */
-  constructor(list: number) {
-    this.#own = this.#list = list;
+  /** @param listId From 1 to 2^24 - 1. */
+  constructor(listId: number) {
+    this.#ownListId = this.#listId = listId;
   }
 
   /** Whether this number is the wildcard for any group of its list. */
@@ -29,18 +29,18 @@ export class GroupNumbers {
 
   /** The wildcard for any group of the current list. */
   get any(): number {
-    return this.#list * GROUPS_PER_LIST;
+    return this.#listId * GROUPS_PER_LIST;
   }
 
   /** Whether the group belongs to the current list. */
   includes(group: number): boolean {
-    return Math.floor(group / GROUPS_PER_LIST) === this.#list;
+    return Math.floor(group / GROUPS_PER_LIST) === this.#listId;
   }
 
   /** Switches to this group's list. */
   adopt(group: number, now: Millis): void {
     this.confirm(now);
-    this.#list = Math.floor(group / GROUPS_PER_LIST);
+    this.#listId = Math.floor(group / GROUPS_PER_LIST);
   }
 
   /** Records that a process with the group's state uses the current list. */
@@ -50,7 +50,7 @@ export class GroupNumbers {
 
   /** Returns to the process's own list if the adopted one isn't confirmed any more. */
   expire(now: Millis): void {
-    if (now - this.#confirmedAt >= ADOPTION_TTL_MS) this.#list = this.#own;
+    if (now - this.#confirmedAt >= ADOPTION_TTL_MS) this.#listId = this.#ownListId;
   }
 
   /** Returns a random number for a new group. */

@@ -1,8 +1,8 @@
 /**
  * Chooses the address at which to reach another process of a named group.
  *
- * Each site may spell the addresses in its members file differently, so a process's own file
- * decides. Processes that it doesn't list are reached at their advertised addresses. The source
+ * Each site may write the addresses in its members file differently, so a process uses its own
+ * file. Processes that the file doesn't list are reached at their advertised addresses. The source
  * addresses of datagrams override the file in three cases:
  *
  * - A joiner that sends from exactly the address that it advertises has moved there, and the file
@@ -22,8 +22,11 @@ import type { Contact } from "./named_group_events.ts";
 /** The maximum number of remembered sources outside the view. The oldest are dropped. */
 const MAX_SOURCES = 100;
 
-/** A member is also asked at its advertised address after this many unanswered requests: about a second. */
-const UNANSWERED_JOINS = 6;
+/**
+ * After this many unanswered join requests (about a second), a member is also asked at its
+ * advertised address.
+ */
+const MAX_UNANSWERED_JOINS = 6;
 
 /** The source of a process's latest join request or group announcement. */
 interface Source {
@@ -34,40 +37,44 @@ interface Source {
 }
 
 export class MemberRoutes {
-  readonly #listed: ReadonlyMap<string, Address>;
-  /** By ID, oldest first. */
+  readonly #listedAddresses: ReadonlyMap<string, Address>;
+  /** By process ID, oldest first. */
   readonly #sources = new Map<number, Source>();
 
   /** The number of join requests that each member has left unanswered, by ID. */
-  readonly #unanswered = new Map<number, number>();
+  readonly #unansweredCounts = new Map<number, number>();
 
-  /** @param listed The members file; empty with a manager. */
-  constructor(listed: readonly Contact[]) {
-    this.#listed = new Map(listed.map((contact) => [contact.name, contact]));
+  /** @param listedContacts The entries of the members file; empty with a manager. */
+  constructor(listedAddress: readonly Contact[]) {
+    this.#listedAddresses = new Map(listedAddress.map((contact) => [contact.name, contact]));
   }
 
   addressOf(member: Member): Address {
-    const listed = this.#listed.get(member.name);
-    return listed === undefined || this.#sources.get(member.id)?.isAdvertised ? member : listed;
+    const listedAddress = this.#listedAddresses.get(member.name);
+    return listedAddress === undefined || this.#sources.get(member.id)?.isAdvertised
+      ? member
+      : listedAddress;
   }
 
   /** Records the source address of a message. */
   recordSource(
-    { from, view: number, body }: ViewMessage,
+    { from, view: viewNumber, body }: ViewMessage,
     address: Address,
     view: View | null,
   ): void {
     const isJoiner = body.type === "join";
-    const isFound = body.type === "inside" && hasSameAddress(address, from) &&
-      (this.#unanswered.get(from.id) ?? 0) > UNANSWERED_JOINS;
-    if (!isJoiner && !isFound && !(body.type === "inside" && number === 0)) return;
+    const answersFromAdvertised = body.type === "inside" && hasSameAddress(address, from) &&
+      (this.#unansweredCounts.get(from.id) ?? 0) > MAX_UNANSWERED_JOINS;
+    if (!isJoiner && !answersFromAdvertised && !(body.type === "inside" && viewNumber === 0)) {
+      return;
+    }
     const isAdvertised = isJoiner
       ? hasSameAddress(address, from) && !isForwarded(from, body.heard)
-      : isFound || (this.#sources.get(from.id)?.isAdvertised ?? false);
+      : answersFromAdvertised || (this.#sources.get(from.id)?.isAdvertised ?? false);
     this.#sources.delete(from.id);
     this.#sources.set(from.id, { address, isJoiner, isAdvertised });
-    const outsiders = [...this.#sources.keys()].filter((id) => !isInView(id, view));
-    for (const id of outsiders.slice(0, -MAX_SOURCES)) this.#sources.delete(id);
+    const nonMemberIds = [...this.#sources.keys()].filter((id) => !isInView(id, view));
+    for (const id of nonMemberIds.slice(0, -MAX_SOURCES)) this.#sources.delete(id);
   }
 
   /**
@@ -80,7 +87,9 @@ export class MemberRoutes {
     view: View | null,
   ): { readonly message: ViewMessage; readonly address: Address } | null {
     if (message.body.type === "join") {
-      return this.#isSilentAtListed(to, message.body.heard) ? { message, address: to } : null;
+      return this.#isSilentAtListedAddress(to, message.body.heard)
+        ? { message, address: to }
+        : null;
     }
     const source = this.#sources.get(to.id);
     if (message.body.type !== "inside" || source === undefined) return null;
@@ -96,15 +105,15 @@ export class MemberRoutes {
    * Counts a join request, and returns whether the member has ignored too many at its listed
    * address.
    */
-  #isSilentAtListed(member: Member, heard: readonly number[]): boolean {
-    if (heard.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
-      this.#unanswered.delete(member.id);
+  #isSilentAtListedAddress(member: Member, answeredIds: readonly number[]): boolean {
+    if (answeredIds.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
+      this.#unansweredCounts.delete(member.id);
       return false;
     }
-    if (this.#unanswered.size > MAX_SOURCES) this.#unanswered.clear();
-    const count = (this.#unanswered.get(member.id) ?? 0) + 1;
-    this.#unanswered.set(member.id, count);
-    return count > UNANSWERED_JOINS;
+    if (this.#unansweredCounts.size > MAX_SOURCES) this.#unansweredCounts.clear();
+    const count = (this.#unansweredCounts.get(member.id) ?? 0) + 1;
+    this.#unansweredCounts.set(member.id, count);
+    return count > MAX_UNANSWERED_JOINS;
   }
 }
 

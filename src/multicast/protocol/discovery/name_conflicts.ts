@@ -11,17 +11,17 @@ import { Streaks } from "./streaks.ts";
  * A name is taken if its holder is still a member after another process has requested it for this
  * long.
  */
-const TAKEN_AFTER_MS: Millis = 3000;
+const NAME_TAKEN_AFTER_MS: Millis = 3000;
 
 /** The conflicts that one process sees, as a member or as the joiner. */
 export class NameConflicts {
-  readonly #isStrict: boolean;
-  /** By the joiner's ID. */
-  readonly #streaks = new Streaks();
+  readonly #preventsSplitBrain: boolean;
+  /** Keyed by the joiner's ID. */
+  readonly #conflictDurations = new Streaks();
 
-  /** @param isStrict True for a program group, false for a chat. */
-  constructor(isStrict: boolean) {
-    this.#isStrict = isStrict;
+  /** @param preventsSplitBrain True for a program group, false for a chat. */
+  constructor(preventsSplitBrain: boolean) {
+    this.#preventsSplitBrain = preventsSplitBrain;
   }
 
   /**
@@ -30,7 +30,9 @@ export class NameConflicts {
    */
   holder(joiner: Member, isForwarded: boolean, members: readonly Member[]): Member | undefined {
     const isReplaced = (member: Member) =>
-      this.#isStrict ? hasTakenPort(joiner, isForwarded, member) : hasSameAddress(joiner, member);
+      this.#preventsSplitBrain
+        ? hasTakenPort(joiner, isForwarded, member)
+        : hasSameAddress(joiner, member);
     return members.find((member) =>
       member.name === joiner.name && member.id !== joiner.id && !isReplaced(member)
     );
@@ -42,13 +44,13 @@ export class NameConflicts {
    * In a program group only the holder's own rejection counts, because a dead member stays in a
    * view that has no quorum.
    */
-  recordRejection(joiner: Member, holder: Member, by: Member, now: Millis): boolean {
-    if (this.#isStrict && by.id !== holder.id) return false;
-    return this.#streaks.observe(joiner.id, now) >= TAKEN_AFTER_MS;
+  recordRejection(joiner: Member, findNameHolder: Member, rejecter: Member, now: Millis): boolean {
+    if (this.#preventsSplitBrain && rejecter.id !== findNameHolder.id) return false;
+    return this.#conflictDurations.observe(joiner.id, now) >= NAME_TAKEN_AFTER_MS;
   }
 
   /** Records that the joiner's name is free. */
   clear(joiner: Member): void {
-    this.#streaks.end(joiner.id);
+    this.#conflictDurations.end(joiner.id);
   }
 }

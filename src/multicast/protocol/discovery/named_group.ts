@@ -7,10 +7,10 @@
  *
  * Methods by role:
  *
- * - input: `receive`, `receiveFrame`, and `suspect`, `markDead` and `confirmDead` for crashes;
+ * - input: `receive`, `receiveFrame`, and `suspect`, `markDead` and `markContactDead` for crashes;
  * - commands: `setContacts`, `multicast`, `remove`, `leave` and `abandon`;
  * - time: `tick` does the work that is due, and `deadline` says when to call it next;
- * - getters: `left`, `presences`, `view`, `inFlight`, `unseen`, `stats`, `isSeeking`.
+ * - getters: `hasLeft`, `view`, `inFlightCount`, `unreplicatedCount`, `stats`, `isSearching`.
  *
  * The host calls `tick` at the end of each event loop turn in which it called any other method.
  */
@@ -35,8 +35,8 @@ import { Roster } from "./roster.ts";
 const POLL_INTERVAL_MS: Millis = 100;
 
 /**
- * Other processes are found within this time, even after a manager restart, since they soon
- * register again.
+ * How long to wait for other processes: long enough for them to register again after a manager
+ * restart.
  */
 const DISCOVERY_TIMEOUT_MS: Millis = 5000;
 
@@ -47,7 +47,7 @@ export class NamedGroup {
   readonly #notifier: EventNotifier;
   readonly #queue = new SendQueue();
   /** The number of own messages that another member is known to have. */
-  #sharedCount = 0;
+  #replicatedCount = 0;
   readonly #roster = new Roster();
   #pollAt: Millis = -Infinity;
   readonly #startedAt: Millis;
@@ -58,7 +58,7 @@ export class NamedGroup {
    * Describes how this process's history conflicts with its group's. If set, the process is
    * leaving.
    */
-  #conflict: string | null = null;
+  #historyConflict: string | null = null;
   /**
    * The members that have joined since this process started to leave, and may not have the state
    * yet.
@@ -107,19 +107,21 @@ export class NamedGroup {
    * left.
    */
   get leaveFailure(): string | null {
-    if (!this.left || this.#conflict !== null) return null;
+    if (!this.left || this.#historyConflict !== null) return null;
     const { self, view, left } = this.#group;
-    const isHolder = view !== null && this.#application.hasHistory;
-    const others = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
+    const holdsState = view !== null && this.#application.hasHistory;
+    const otherNames = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
     const pendingJoiners = this.#group.pendingJoiners(this.#tickedAt).map(({ name }) => name);
-    const isLast = others.every((name) => this.#stateReceivers.includes(name));
+    const isLastWithState = otherNames.every((name) => this.#stateReceivers.includes(name));
     return describeLosses({
       undelivered: this.undelivered,
       hasUnconfirmed: !this.#group.isSettled || this.#discovery.hasUnconfirmed,
       isUnmerged: (this.#discovery.isMerging && this.#application.hasHistory) ||
-        (this.#discovery.isSplit && isHolder && isLast),
-      joiners: isHolder && isLast ? [...new Set([...this.#stateReceivers, ...pendingJoiners])] : [],
-      unreachable: isHolder && !left ? others : [],
+        (this.#discovery.isSplit && holdsState && isLastWithState),
+      joiners: holdsState && isLastWithState
+        ? [...new Set([...this.#stateReceivers, ...pendingJoiners])]
+        : [],
+      unreachable: holdsState && !left ? otherNames : [],
     });
   }
 
@@ -128,7 +130,7 @@ export class NamedGroup {
     return this.#group.self;
   }
 
-  /** The current view; null while the process is outside. */
+  /** The current view; null while the process isn't a member. */
   get view(): View | null {
     return this.#group.view;
   }
@@ -152,14 +154,14 @@ export class NamedGroup {
     return this.#queue.unsettledCount;
   }
 
-  /** Like `inFlight`, but a subclass may exclude its control messages. */
+  /** Like `inFlightCount`, but a subclass may exclude its control messages. */
   get undelivered(): number {
     return this.inFlight;
   }
 
   /** The number of own messages that no other member is known to have. */
   get unseen(): number {
-    return this.#queue.count - this.#sharedCount;
+    return this.#queue.count - this.#replicatedCount;
   }
 
   get stats(): GroupStats {
@@ -177,7 +179,7 @@ export class NamedGroup {
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.left) return Infinity;
-    if (this.#queue.waitingCount > 0 && this.#group.writable && this.#conflict === null) {
+    if (this.#queue.waitingCount > 0 && this.#group.writable && this.#historyConflict === null) {
       return -Infinity;
     }
     const needsPolling = this.isSeeking || this.#discovery.isFirst ||
@@ -256,8 +258,8 @@ export class NamedGroup {
   }
 
   /**
-   * Starts a graceful leave, which waits until all own messages have been delivered. `left` becomes
-   * true when the others can continue without this process.
+   * Starts a graceful leave, which waits until all own messages have been delivered. `hasLeft`
+   * becomes true when the others can continue without this process.
    */
   leave(): void {
     this.#gracefulLeave.start();
@@ -270,9 +272,9 @@ export class NamedGroup {
   }
 
   /**
-   * Reports that a member seems to have crashed: its connection has closed, and its port refuses
-   * another. A firewall or a proxy can cause that too, so it only lets a majority exclude the
-   * member sooner.
+   * Reports that a member seems to have crashed: its connection has closed, and its port refuses a
+   * new one. A firewall or a proxy can cause that too, so this isn't proof. It only lets a majority
+   * exclude the member sooner.
    */
   suspect(member: Member): void {
     this.#roster.markCrashed(member);
@@ -285,12 +287,12 @@ export class NamedGroup {
     this.#group.markDead(member);
   }
 
-  /** Handles a membership message. Returns false if no process of this group can have sent it. */
+  /** Handles a membership message. Returns false if the message is invalid for this group. */
   receive(message: ViewMessage, now: Millis): boolean {
     return this.left || this.#discovery.receive(message, now);
   }
 
-  /** Handles a frame with this run number. Returns false if no member can have sent it. */
+  /** Handles a frame with this run number. Returns false if the frame is invalid. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean {
     return this.left || this.#group.receiveFrame(run, frame, now);
   }
@@ -301,19 +303,19 @@ export class NamedGroup {
     this.#tickedAt = now;
     this.#discovery.advance(now);
     if (this.left) return; // The application has abandoned the group during a delivery.
-    if (this.#conflict === null) this.#sendWaiting(now);
+    if (this.#historyConflict === null) this.#sendQueuedMessages(now);
     this.#discovery.tick(now);
-    // The reason can change while the same members are missing.
+    // Report on every tick: the reason can change while the same members are unreachable.
     if (this.#roster.unreachable.length > 0 && !this.#discovery.isOutside) {
       this.#notifier.blocked(this.#discovery.awaited(now));
     }
     this.#notifier.tick(now, this.#discovery.isOutside);
     if (this.members.length > 1) {
-      this.#sharedCount = Math.max(this.#sharedCount, this.#queue.settledCount);
+      this.#replicatedCount = Math.max(this.#replicatedCount, this.#queue.settledCount);
     }
     if (this.#gracefulLeave.hasStarted) this.#continueLeave(now);
-    if (this.left && this.#conflict !== null) {
-      this.#application.onEvent({ type: "failed", reason: this.#conflict });
+    if (this.left && this.#historyConflict !== null) {
+      this.#application.onEvent({ type: "failed", reason: this.#historyConflict });
     }
     if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
   }
@@ -330,26 +332,32 @@ export class NamedGroup {
     return this.#roster.unreachable.length > 0 ? "cut-off" : "member";
   }
 
-  #sendWaiting(now: Millis): void {
+  #sendQueuedMessages(now: Millis): void {
     const group = this.#group;
     while (this.#queue.waitingCount > 0 && group.writable) group.multicast(this.#queue.take(), now);
   }
 
-  #settle(last: number): void {
-    this.#queue.settle(Math.min(last, this.#queue.count));
+  #settle(lastSeq: number): void {
+    this.#queue.settle(Math.min(lastSeq, this.#queue.count));
   }
 
   #continueLeave(now: Millis): void {
     const { isProviding } = this.#group;
     this.#trackStateReceivers();
     // The last member admits a joiner that is already waiting, so that the state survives.
-    const isWanted = this.members.length === 1 && this.#application.hasHistory &&
+    const isNeededByJoiner = this.members.length === 1 && this.#application.hasHistory &&
       this.#group.pendingJoiners(now).length > 0;
-    const isAlone = this.#roster.unreachable.length > 0 || this.#discovery.isOutside || isWanted;
-    const mayFindReader = this.unseen > 0 && (this.view === null || this.#mayBeFound(now));
-    const isDone = this.#discovery.isRefused || this.#conflict !== null ||
-      this.inFlight === 0 && !mayFindReader && !isWanted && !this.#mustConfirmMessages;
-    const decision = this.#gracefulLeave.decide({ isDone, isAlone, isProviding }, now);
+    const cannotRequestLeave = this.#roster.unreachable.length > 0 || this.#discovery.isOutside ||
+      isNeededByJoiner;
+    const mayFindRecipient = this.unseen > 0 &&
+      (this.view === null || this.#mayDiscoverOthers(now));
+    const isDone = this.#discovery.isRefused || this.#historyConflict !== null ||
+      this.inFlight === 0 && !mayFindRecipient && !isNeededByJoiner && !this.#mustConfirmMessages;
+    const decision = this.#gracefulLeave.decide({
+      isDone,
+      isAlone: cannotRequestLeave,
+      isProviding,
+    }, now);
     if (decision === "abandon") this.abandon();
     if (decision !== "request-leave") return;
     this.#group.leave();
@@ -377,10 +385,10 @@ export class NamedGroup {
     return this.#options.isStrict && this.#discovery.hasUnconfirmed;
   }
 
-  /** Whether this process is alone only because the others haven't been found yet. */
-  #mayBeFound(now: Millis): boolean {
-    const { kind, isStrict } = this.#options;
-    return kind === "open" && !isStrict && this.members.length === 1 &&
+  /** Whether this process may be alone only because it hasn't discovered the others yet. */
+  #mayDiscoverOthers(now: Millis): boolean {
+    const { kind, isStrict: preventsSplitBrain } = this.#options;
+    return kind === "open" && !preventsSplitBrain && this.members.length === 1 &&
       now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
   }
 
@@ -403,7 +411,7 @@ export class NamedGroup {
 
   /** Leaves the group, and then reports the conflict between the two histories. */
   #leaveWithConflict(conflict: string): void {
-    this.#conflict ??= conflict;
+    this.#historyConflict ??= conflict;
     this.#notifier.isMuted = true;
     this.#gracefulLeave.start();
   }
@@ -424,16 +432,18 @@ export class NamedGroup {
   }
 
   #installView({ number, members, left }: ViewSyncEvent & { type: "view" }): void {
-    const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
-    // Only in Lamport's order does a delivery wait for more than half of the members.
-    const { isStrict, order } = this.#options;
-    const size = this.#roster.members.length;
-    const isHalfEnough = order === "lamport" || size === 2;
+    const lostNames = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
+    // Losing exactly half of the members loses nothing with Lamport ordering, where every member
+    // has a message before it is delivered. The same holds in a group of two.
+    const { isStrict: preventsSplitBrain, order } = this.#options;
+    const previousSize = this.#roster.members.length;
+    const isLosingHalfSafe = order === "lamport" || previousSize === 2;
     if (
-      isStrict &&
-      (2 * lost.length > size || (2 * lost.length === size && size > 0 && !isHalfEnough))
+      preventsSplitBrain &&
+      (2 * lostNames.length > previousSize ||
+        (2 * lostNames.length === previousSize && previousSize > 0 && !isLosingHalfSafe))
     ) {
-      const reason = `the group goes on without a majority: if ${lost.join(", ")} delivered ` +
+      const reason = `the group goes on without a majority: if ${lostNames.join(", ")} delivered ` +
         "messages while out of contact, those are lost";
       this.#notifier.emit({ type: "warning", reason, isMinority: true });
     }

@@ -4,11 +4,10 @@ import type { PathState } from "../../../base/path_state.ts";
 import type { Departure } from "../../../base/view_record.ts";
 import type { WaitReason } from "./group_status.ts";
 
-/** Why a process can't make progress in its group. */
+/** The processes that a process is waiting for, and why. */
 export interface Awaited {
-  /** The processes that it waits for. */
   readonly names: readonly string[];
-  /** The members that answer it; undefined if no group is known to exist. */
+  /** The members that answer this process; undefined if no group is known to exist. */
   readonly answered?: readonly string[];
   /** Undefined if the process isn't waiting. */
   readonly reason?: WaitReason;
@@ -34,8 +33,8 @@ export interface FormerMember {
 
 export type NamedGroupEvent =
   /**
-   * This process is outside, and waits for these processes. The list is empty when the wait is
-   * over.
+   * This process isn't a member yet, and waits for these processes. The list is empty when the wait
+   * is over.
    */
   | { readonly type: "waiting" } & Awaited
   /** These contacts didn't answer, so this process has created a group without them. */
@@ -53,7 +52,7 @@ export type NamedGroupEvent =
     readonly joined: readonly string[];
     readonly departed: readonly FormerMember[];
   }
-  /** This member has become unreachable, or reachable again. */
+  /** The named member has become unreachable (`silent`), or reachable again (`heard`). */
   | { readonly type: "silent"; readonly name: string }
   | { readonly type: "heard"; readonly name: string }
   /**
@@ -68,13 +67,13 @@ export type NamedGroupEvent =
   | {
     readonly type: "warning";
     readonly reason: string;
-    /** Another process has this one's name, so it can't join. */
+    /** Another process already has this process's name, so it can't join. */
     readonly isTaken?: boolean;
     /** The next view doesn't include a majority of the previous one. */
     readonly isMinority?: boolean;
   };
 
-/** A member or an expected member. */
+/** The status of a member or of an expected member. */
 export interface Presence {
   readonly name: string;
   /**

@@ -23,8 +23,8 @@ export interface NamedGroupOptions
    */
   readonly list: number;
   /**
-   * A 32-bit hash of the settings that `list` covers besides the members' names. A joiner with the
-   * same terms is admitted even if its members file differs. Without terms it is not.
+   * A 32-bit hash of the settings that `listId` covers besides the members' names. A joiner with
+   * the same hash is admitted even if its members file differs. If undefined, the files must match.
    */
   readonly terms?: number | undefined;
   /**
@@ -34,7 +34,7 @@ export interface NamedGroupOptions
   readonly kind: "static" | "open";
   /**
    * Whether to prevent split brain, by not creating a group while any process may be in an existing
-   * one. Program groups are strict, and chats are not.
+   * one. True for a *program group* (`mpcomm member`), and false for a chat.
    */
   readonly isStrict: boolean;
   /**

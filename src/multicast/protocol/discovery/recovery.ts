@@ -22,7 +22,7 @@ export class Recovery {
   /** The members of the latest view that is known to have followed this process's last one. */
   #successors: readonly Member[] = [];
   /** The IDs of the processes that an operator has removed. */
-  readonly #removed = new Set<number>();
+  readonly #removedIds = new Set<number>();
 
   constructor(bootstrap: Bootstrap) {
     this.#bootstrap = bootstrap;
@@ -31,7 +31,7 @@ export class Recovery {
   /** Call this when the process is in a new view, with the latest state. */
   reset(): void {
     this.#successors = [];
-    this.#removed.clear();
+    this.#removedIds.clear();
   }
 
   /** Records the members of a view that followed the last view of `self`. */
@@ -47,25 +47,28 @@ export class Recovery {
    * @param alive The processes that are reachable.
    */
   remove(name: string, members: readonly Member[], alive: readonly Member[]): boolean {
-    const successors = this.#successors.filter((each) => each.name === name && !has(alive, each));
-    for (const { id } of [...members, ...successors]) this.#removed.add(id);
+    const successors = this.#successors.filter((successor) =>
+      successor.name === name && !includesProcess(alive, successor)
+    );
+    for (const { id } of [...members, ...successors]) this.#removedIds.add(id);
     return successors.length > 0;
   }
 
-  /**
-   * Whether the survivors of a view may decide the next one, all others being dead.
-   *
-   * @param view The number of the view.
-   */
-  mayContinue(minority: Minority, view: number, joiners: readonly Member[], now: Millis): boolean {
+  /** Whether the survivors of a view may decide the next one when all other members are dead. */
+  mayContinue(
+    minority: Minority,
+    viewNumber: number,
+    joiners: readonly Member[],
+    now: Millis,
+  ): boolean {
     const { survivors, dead, deadAfterGap } = minority;
-    if (this.#bootstrap.isOutdated(view, joiners)) return false;
-    if (survivors.length >= dead.length) return true; // The dead were no majority, so they can't have decided a view.
-    // After a loss of contact, only a fresh list shows whom the dead may have admitted in place of
-    // the survivors.
-    const isInformed = deadAfterGap.length === 0 ||
+    if (this.#bootstrap.isOutdated(viewNumber, joiners)) return false;
+    if (survivors.length >= dead.length) return true; // The dead members weren't a majority, so they can't have decided a view.
+    // After a loss of contact, the dead members may have admitted other processes in place of the
+    // survivors. Only a fresh list of contacts would show those processes.
+    const hasFreshContacts = deadAfterGap.length === 0 ||
       survivors.some((survivor) => this.#bootstrap.isListed(survivor, now));
-    return isInformed && this.#possiblyAhead(minority, joiners).length === 0 &&
+    return hasFreshContacts && this.#membersPossiblyAhead(minority, joiners).length === 0 &&
       this.#bootstrap.isExhaustive([...survivors, ...joiners], dead);
   }
 
@@ -76,12 +79,17 @@ export class Recovery {
     joiners: readonly Member[],
   ): Awaited {
     const { survivors, dead } = minority;
-    const unproven = unreachable.filter((member) => !has(dead, member));
-    if (unproven.length > 0) return { names: uniqueNames(unproven), reason: "unreachable" };
-    const ahead = this.#possiblyAhead(minority, joiners);
-    if (ahead.length > 0) return { names: uniqueNames(ahead), reason: "outdated" };
-    const absent = this.#bootstrap.absent([...survivors, ...joiners], dead);
-    return { names: uniqueNames(absent.length > 0 ? absent : unreachable), reason: "unreachable" };
+    const possiblyAlive = unreachable.filter((member) => !includesProcess(dead, member));
+    if (possiblyAlive.length > 0) {
+      return { names: uniqueNames(possiblyAlive), reason: "unreachable" };
+    }
+    const membersAhead = this.#membersPossiblyAhead(minority, joiners);
+    if (membersAhead.length > 0) return { names: uniqueNames(membersAhead), reason: "outdated" };
+    const absentContacts = this.#bootstrap.absent([...survivors, ...joiners], dead);
+    return {
+      names: uniqueNames(absentContacts.length > 0 ? absentContacts : unreachable),
+      reason: "unreachable",
+    };
   }
 
   /**
@@ -89,27 +97,31 @@ export class Recovery {
    * state. A joiner isn't awaited, since its request carries its last view.
    */
   awaitedOutside(joiners: readonly Member[]): Awaited {
-    const ahead = this.#successors.filter((each) =>
-      !this.#removed.has(each.id) && !has(joiners, each)
+    const membersAhead = this.#successors.filter((successor) =>
+      !this.#removedIds.has(successor.id) && !includesProcess(joiners, successor)
     );
-    return ahead.length === 0 ? { names: [] } : { names: uniqueNames(ahead), reason: "outdated" };
+    return membersAhead.length === 0
+      ? { names: [] }
+      : { names: uniqueNames(membersAhead), reason: "outdated" };
   }
 
   /**
    * Returns the dead members that may have delivered messages in a view unknown to the survivors.
    */
-  #possiblyAhead(
+  #membersPossiblyAhead(
     { survivors, dead, deadAfterGap }: Minority,
     joiners: readonly Member[],
   ): Member[] {
     const wereMajority = 2 * deadAfterGap.length > survivors.length + dead.length;
-    const isAccepted = deadAfterGap.some(({ id }) => this.#removed.has(id));
-    return wereMajority && !isAccepted ? deadAfterGap.filter((each) => !has(joiners, each)) : [];
+    const isLossAccepted = deadAfterGap.some(({ id }) => this.#removedIds.has(id));
+    return wereMajority && !isLossAccepted
+      ? deadAfterGap.filter((successor) => !includesProcess(joiners, successor))
+      : [];
   }
 }
 
 /** Whether the process is among the members, in any incarnation. */
-function has(members: readonly Member[], { id }: Member): boolean {
+function includesProcess(members: readonly Member[], { id }: Member): boolean {
   return members.some((member) => member.id === id);
 }
 

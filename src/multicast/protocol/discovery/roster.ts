@@ -15,11 +15,11 @@ interface ViewChanges {
 
 export class Roster {
   /** Why each former member left, by name. */
-  readonly #departed = new Map<string, FormerMember["why"]>();
+  readonly #departureReasons = new Map<string, FormerMember["why"]>();
   /** The IDs of the processes that have crashed, or are suspected to have. */
-  readonly #crashed = new Set<number>();
-  /** The names that have been reported as silent. */
-  #silent: ReadonlySet<string> = new Set();
+  readonly #crashedIds = new Set<number>();
+  /** The names of the members that have been reported as unreachable. */
+  #reportedUnreachable: ReadonlySet<string> = new Set();
 
   /** The members of the latest view. */
   members: readonly Member[] = [];
@@ -33,39 +33,48 @@ export class Roster {
 
   /** Records that this member has crashed, or is suspected to have. */
   markCrashed({ id }: Member): void {
-    this.#crashed.add(id);
+    this.#crashedIds.add(id);
   }
 
-  /** Records a new view and returns the changes. `left` has the known reasons for departures. */
-  installView(members: readonly Member[], left: readonly Departed[]): ViewChanges {
-    const before = this.members;
+  /** Records a new view and returns the changes. `departures` has the known reasons for leaving. */
+  installView(members: readonly Member[], departures: readonly Departed[]): ViewChanges {
+    const previous = this.members;
     this.members = members;
-    const joined = before.length === 0 ? [] : without(members, before).map(({ name }) => name);
-    const departed = without(before, members).map(({ id, name }) => {
-      const why = left.find(({ member }) => member.id === id)?.why ??
-        (this.#crashed.has(id) ? "ended" : "silent");
+    const joined = previous.length === 0
+      ? []
+      : subtractMembers(members, previous).map(({ name }) => name);
+    const departed = subtractMembers(previous, members).map(({ id, name }) => {
+      const why = departures.find(({ member }) => member.id === id)?.why ??
+        (this.#crashedIds.has(id) ? "ended" : "silent");
       return { name, why };
     });
-    for (const { name, why } of departed) this.#departed.set(name, why);
-    for (const { name } of members) this.#departed.delete(name);
+    for (const { name, why } of departed) this.#departureReasons.set(name, why);
+    for (const { name } of members) this.#departureReasons.delete(name);
     return { joined, departed };
   }
 
   /**
-   * Returns an event for each member that has become silent, or reachable again, since the last
-   * call.
+   * Returns an event for each member that has become unreachable, or reachable again, since the
+   * last call.
    */
   takeEvents(): readonly NamedGroupEvent[] {
-    const left = [...this.#departed].flatMap(([name, why]) => why === "silent" ? [name] : []);
-    const silent = new Set([...left, ...this.unreachable.map(({ name }) => name)]);
-    const before = this.#silent;
-    this.#silent = silent;
-    const isHere = (name: string) => this.members.some((member) => member.name === name);
-    const lost = [...silent].filter((name) => !before.has(name));
-    const back = [...before].filter((name) => !silent.has(name) && isHere(name));
+    const timedOutNames = [...this.#departureReasons].flatMap(([name, why]) =>
+      why === "silent" ? [name] : []
+    );
+    const unreachableNames = new Set([
+      ...timedOutNames,
+      ...this.unreachable.map(({ name }) => name),
+    ]);
+    const previous = this.#reportedUnreachable;
+    this.#reportedUnreachable = unreachableNames;
+    const isMember = (name: string) => this.members.some((member) => member.name === name);
+    const newlyUnreachable = [...unreachableNames].filter((name) => !previous.has(name));
+    const reachableAgain = [...previous].filter((name) =>
+      !unreachableNames.has(name) && isMember(name)
+    );
     return [
-      ...lost.map((name): NamedGroupEvent => ({ type: "silent", name })),
-      ...back.map((name): NamedGroupEvent => ({ type: "heard", name })),
+      ...newlyUnreachable.map((name): NamedGroupEvent => ({ type: "silent", name })),
+      ...reachableAgain.map((name): NamedGroupEvent => ({ type: "heard", name })),
     ];
   }
 
@@ -80,23 +89,25 @@ export class Roster {
     joiners: readonly Member[],
     paths: readonly MemberPath[],
   ): Presence[] {
-    const isIn = (name: string, processes: readonly Member[]) =>
-      processes.some((each) => each.name === name);
-    const stateOf = (name: string): Presence["state"] => {
-      if (this.#silent.has(name)) return "silent";
-      if (name === self.name || isIn(name, this.members) || isIn(name, joiners)) return "here";
-      return this.#departed.get(name) === "left" ? "left" : "missing";
+    const hasName = (name: string, processes: readonly Member[]) =>
+      processes.some((process) => process.name === name);
+    const memberState = (name: string): Presence["state"] => {
+      if (this.#reportedUnreachable.has(name)) return "silent";
+      if (name === self.name || hasName(name, this.members) || hasName(name, joiners)) {
+        return "here";
+      }
+      return this.#departureReasons.get(name) === "left" ? "left" : "missing";
     };
-    const others = contacts.filter(({ name }) => !isIn(name, this.members));
-    return [...this.members, ...others].map(({ name }) => {
+    const nonMembers = contacts.filter(({ name }) => !hasName(name, this.members));
+    return [...this.members, ...nonMembers].map(({ name }) => {
       const path = paths.find(({ to }) => to.name === name)?.path;
-      const presence = { name, state: stateOf(name), self: name === self.name };
-      return path === undefined ? presence : { ...presence, path };
+      const status = { name, state: memberState(name), self: name === self.name };
+      return path === undefined ? status : { ...status, path };
     });
   }
 }
 
 /** Returns the processes of the first list that aren't in the second. */
-function without(processes: readonly Member[], others: readonly Member[]): Member[] {
+function subtractMembers(processes: readonly Member[], others: readonly Member[]): Member[] {
   return processes.filter(({ id }) => !others.some((other) => other.id === id));
 }

@@ -3,33 +3,35 @@
 import type { Millis } from "../../../base/process.ts";
 
 /**
- * A streak ends when it isn't observed for this long. The messages behind it repeat at least once a
- * second, so a few may be lost.
+ * A timer restarts when its condition isn't observed for this long. The messages that show a
+ * condition repeat at least once a second, so this tolerates a few losses.
  */
 const MAX_GAP_MS: Millis = 5000;
 
-const MAX_STREAKS = 1000;
+const MAX_TIMERS = 1000;
 
-/** Streaks are keyed by a process ID or a group number. */
+/** One timer per condition, keyed by a process ID or a group number. */
 export class Streaks {
-  readonly #streaks = new Map<number, { readonly since: Millis; readonly lastAt: Millis }>();
+  readonly #timers = new Map<number, { readonly since: Millis; readonly lastAt: Millis }>();
 
-  /** Records an observation, and returns how long the streak has lasted. */
+  /** Records an observation, and returns how long the condition has held. */
   observe(key: number, now: Millis): Millis {
-    if (this.#streaks.size > MAX_STREAKS) this.#streaks.clear();
-    const streak = this.#streaks.get(key);
-    const since = streak !== undefined && now - streak.lastAt <= MAX_GAP_MS ? streak.since : now;
-    this.#streaks.set(key, { since, lastAt: now });
+    if (this.#timers.size > MAX_TIMERS) this.#timers.clear();
+    const timer = this.#timers.get(key);
+    const since = timer !== undefined && now - timer.lastAt <= MAX_GAP_MS ? timer.since : now;
+    this.#timers.set(key, { since, lastAt: now });
     return now - since;
   }
 
   /** Whether any condition has been observed recently. */
   isAnyRunning(now: Millis): boolean {
-    return this.#streaks.values().some(({ lastAt }) => now - lastAt <= MAX_GAP_MS);
+    return this.#timers.values().some(({ lastAt: lastObservedAt }) =>
+      now - lastObservedAt <= MAX_GAP_MS
+    );
   }
 
   /** Records that the condition no longer holds. */
   end(key: number): void {
-    this.#streaks.delete(key);
+    this.#timers.delete(key);
   }
 }

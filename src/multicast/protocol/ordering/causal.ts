@@ -4,11 +4,11 @@
  * sender had delivered or multicast before it.
  *
  * ```text
- * V[p]:                  the last segment of p that this process has delivered
- * to multicast m:        send the entries of V that changed since they were last sent, then m, to
- *                        all on FIFO links; deliver m; V[self] := its number
- * on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in V'
- * on receipt of m of p:  deliver m; V[p] := its number
+ * V[p]:                    the last segment of p that this process has delivered
+ * to multicast m:          send the entries of V that changed since they were last sent, then m,
+ *                          to all on FIFO links; deliver m; V[self] := seq(m)
+ * on receipt of V' from p: deliver nothing more from p until V[q] >= V'[q] for all q in V'
+ * on receipt of m from p:  deliver m; V[p] := seq(m)
  * ```
  *
  * The vector is sent as a separate segment with only the changed entries, and applies to all later
@@ -62,10 +62,10 @@ export class CausalOrdering implements Ordering {
   advance(): void {
     // A segment may depend on one from a process later in the loop, so repeat until nothing
     // changes.
-    for (let progress = true; progress;) {
-      progress = false;
+    for (let hasProgressed = true; hasProgressed;) {
+      hasProgressed = false;
       for (let p = 0; p < this.#holdback.length; p++) {
-        if (this.#deliverFrom(p)) progress = true;
+        if (this.#deliverFrom(p)) hasProgressed = true;
       }
     }
   }
@@ -75,14 +75,14 @@ export class CausalOrdering implements Ordering {
     this.advance();
   }
 
-  collectAwaited(to: ProcessId[]): void {
+  collectAwaited(awaited: ProcessId[]): void {
     for (const queue of this.#holdback) {
       if (queue.count === 0 || queue.kind !== SegmentKind.order) continue;
       for (let i = 0; i < positionCount(queue.payload); i++) {
         const q = processAt(queue.payload, i);
         if (q === this.#context.self || this.#covers(queue.payload, i)) continue;
-        // If q's segments are held back too, the missing one belongs to another process.
-        if (this.#holdback[q]!.count === 0 && !to.includes(q)) to.push(q);
+        // If segments from q are held back too, then q itself is waiting for another process.
+        if (this.#holdback[q]!.count === 0 && !awaited.includes(q)) awaited.push(q);
       }
     }
   }
@@ -90,16 +90,16 @@ export class CausalOrdering implements Ordering {
   /** Sends the clock entries that have changed since they were last sent. */
   #sendClock(): void {
     const { self, size, transport, positionLimit } = this.#context;
-    const changed: [ProcessId, number][] = [];
+    const changedEntries: [ProcessId, number][] = [];
     for (let q = 0; q < size; q++) {
       const seq = this.#clock.at(q);
       if (q === self || this.#sentClock.covers(q, seq)) continue;
-      changed.push([q, seq]);
+      changedEntries.push([q, seq]);
       this.#sentClock.advance(q, seq);
     }
-    if (changed.length > positionLimit) ORDER_COVERAGE.causal.clockSplit.hit();
-    for (let i = 0; i < changed.length; i += positionLimit) {
-      const payload = writePositions(changed.slice(i, i + positionLimit));
+    if (changedEntries.length > positionLimit) ORDER_COVERAGE.causal.clockSplit.hit();
+    for (let i = 0; i < changedEntries.length; i += positionLimit) {
+      const payload = writePositions(changedEntries.slice(i, i + positionLimit));
       this.#clock.advance(self, transport.multicast(0, SegmentKind.order, payload));
     }
   }
@@ -110,7 +110,7 @@ export class CausalOrdering implements Ordering {
    */
   #deliverFrom(p: ProcessId): boolean {
     const queue = this.#holdback[p]!;
-    const before = queue.count;
+    const countBefore = queue.count;
     while (queue.count > 0 && !this.#context.sink.isBudgetSpent) {
       const { seq, kind, payload } = queue;
       if (kind === SegmentKind.order && !this.#coversAll(payload)) {
@@ -121,7 +121,7 @@ export class CausalOrdering implements Ordering {
       this.#clock.advance(p, seq);
       if (kind !== SegmentKind.order) this.#context.sink.deliverSegment(p, kind, payload);
     }
-    return queue.count < before;
+    return queue.count < countBefore;
   }
 
   #coversAll(payload: Uint8Array): boolean {

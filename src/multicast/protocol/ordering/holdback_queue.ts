@@ -9,16 +9,16 @@
 import type { ProcessId } from "../../../base/process.ts";
 import { SegmentBuffer } from "../transport/segment_buffer.ts";
 
-/** Segments in the order ⟨time, process⟩. */
+/** Segments ordered by ⟨timestamp, sender⟩. */
 export class HoldbackQueue {
   readonly #queues: SegmentQueue[];
   /** The timestamp of each process's first segment; Infinity if its queue is empty. */
-  readonly #headTime: Float64Array;
+  readonly #headTimes: Float64Array;
 
-  /** @param limit The capacity for each of the `size` processes, in segments. A power of two. */
-  constructor(size: number, limit: number) {
-    this.#queues = Array.from({ length: size }, () => new SegmentQueue(limit));
-    this.#headTime = new Float64Array(size).fill(Infinity);
+  /** @param limit The capacity per sender, in segments. A power of two. */
+  constructor(groupSize: number, limit: number) {
+    this.#queues = Array.from({ length: groupSize }, () => new SegmentQueue(limit));
+    this.#headTimes = new Float64Array(groupSize).fill(Infinity);
   }
 
   /** A read-only view of `sender`'s queue. */
@@ -29,7 +29,7 @@ export class HoldbackQueue {
   /** Appends `sender`'s next segment: `seq` is one more than the previous one's. */
   push(sender: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
     const queue = this.#queues[sender]!;
-    if (queue.count === 0) this.#headTime[sender] = time;
+    if (queue.count === 0) this.#headTimes[sender] = time;
     queue.push(seq, time, kind, payload);
   }
 
@@ -39,10 +39,10 @@ export class HoldbackQueue {
    */
   head(): ProcessId {
     let head = -1;
-    let lowest = Infinity;
-    for (let p = 0; p < this.#headTime.length; p++) {
-      if (this.#headTime[p]! < lowest) {
-        lowest = this.#headTime[p]!;
+    let lowestTime = Infinity;
+    for (let p = 0; p < this.#headTimes.length; p++) {
+      if (this.#headTimes[p]! < lowestTime) {
+        lowestTime = this.#headTimes[p]!;
         head = p;
       }
     }
@@ -51,14 +51,14 @@ export class HoldbackQueue {
 
   /** Returns the timestamp of `sender`'s first segment, or Infinity if its queue is empty. */
   headTime(sender: ProcessId): number {
-    return this.#headTime[sender]!;
+    return this.#headTimes[sender]!;
   }
 
   /** Removes `sender`'s first segment. */
   pop(sender: ProcessId): void {
     const queue = this.#queues[sender]!;
     queue.pop();
-    this.#headTime[sender] = queue.count === 0 ? Infinity : queue.time;
+    this.#headTimes[sender] = queue.count === 0 ? Infinity : queue.time;
   }
 }
 
@@ -66,7 +66,7 @@ export class HoldbackQueue {
  * The hard capacity. It is never reached, even when a flush adds a view's last segments in one
  * batch.
  */
-const MAX_HELD = 2 ** 20;
+const MAX_HELD_SEGMENTS = 2 ** 20;
 
 /**
  * A FIFO queue that allocates no object per segment. The head's getters require a non-empty queue.
@@ -74,57 +74,56 @@ const MAX_HELD = 2 ** 20;
 export class SegmentQueue {
   readonly #limit: number;
   readonly #ring: SegmentBuffer;
-  /** The queue holds the segments `#first` to `#first + #count - 1`. */
-  #first = 1;
+  /** The queue holds the segments `#firstSeq` to `#firstSeq + #count - 1`. */
+  #firstSeq = 1;
   #count = 0;
 
   /** @param limit The capacity, in segments. */
   constructor(limit: number) {
     this.#limit = limit;
-    this.#ring = new SegmentBuffer(MAX_HELD);
+    this.#ring = new SegmentBuffer(MAX_HELD_SEGMENTS);
   }
 
   get count(): number {
     return this.#count;
   }
 
-  /** The number of free slots. */
   get room(): number {
     return this.#limit - this.#count;
   }
 
   /** The head's sequence number. */
   get seq(): number {
-    return this.#first;
+    return this.#firstSeq;
   }
 
   get lastSeq(): number {
-    return this.#first + this.#count - 1;
+    return this.#firstSeq + this.#count - 1;
   }
 
   /** The head's Lamport timestamp. */
   get time(): number {
-    return this.#ring.timeAt(this.#first);
+    return this.#ring.timeAt(this.#firstSeq);
   }
 
   get kind(): number {
-    return this.#ring.kindAt(this.#first);
+    return this.#ring.kindAt(this.#firstSeq);
   }
 
   get payload(): Uint8Array {
-    return this.#ring.payloadAt(this.#first);
+    return this.#ring.payloadAt(this.#firstSeq);
   }
 
-  /** Appends a segment: `seq` is one more than the previous one's. There must be room. */
+  /** Appends a segment: `seq` is one more than the previous one's. The queue must not be full. */
   push(seq: number, time: number, kind: number, payload: Uint8Array): void {
-    if (this.#count === 0) this.#first = seq;
-    this.#ring.put(this.#first, seq, time, kind, payload);
+    if (this.#count === 0) this.#firstSeq = seq;
+    this.#ring.put(this.#firstSeq, seq, time, kind, payload);
     this.#count++;
   }
 
   pop(): void {
-    this.#ring.drop(this.#first);
-    this.#first++;
+    this.#ring.drop(this.#firstSeq);
+    this.#firstSeq++;
     this.#count--;
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Logical clocks: Lamport's of 1978 ("Time, Clocks, and the Ordering of Events in a Distributed
- * System", Communications of the ACM 21(7)), and vector clocks (Fidge 1988; Mattern 1989).
+ * Logical clocks: Lamport clocks (Lamport 1978, "Time, Clocks, and the Ordering of Events in a
+ * Distributed System", Communications of the ACM 21(7)), and vector clocks (Fidge 1988; Mattern
+ * 1989).
  */
 
 import type { ProcessId } from "../../../base/process.ts";
@@ -59,9 +60,8 @@ export class LamportClock {
 export class VectorClock {
   readonly #entries: Uint32Array;
 
-  /** @param size The number of processes in the group. */
-  constructor(size: number) {
-    this.#entries = new Uint32Array(size);
+  constructor(groupSize: number) {
+    this.#entries = new Uint32Array(groupSize);
   }
 
   /** Returns the last delivered segment of p, or 0. */

@@ -9,7 +9,7 @@ import { SequencerOrdering } from "./sequencer.ts";
 
 export function makeOrdering(order: Order, context: OrderingContext): Ordering {
   switch (order) {
-    case "none": // Only its stop markers are reliable.
+    case "none": // Best-effort multicast sends its stop markers reliably, in FIFO order.
     case "fifo":
       return new FifoOrdering(context);
     case "causal":

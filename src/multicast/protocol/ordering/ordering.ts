@@ -20,9 +20,9 @@ export interface OrderingContext {
   readonly self: ProcessId;
   readonly size: number;
   /**
-   * The maximum number of held-back segments per sender; a power of two. Beyond it, the sender gets
-   * no acknowledgements and stops. This can't deadlock: the next segment to deliver is its sender's
-   * oldest, so it always has a slot.
+   * The maximum number of held-back segments per sender; a power of two. Beyond the limit, the
+   * sender gets no acknowledgements and stops. This can't deadlock: the next segment to deliver is
+   * its sender's oldest, so it always has a slot.
    */
   readonly limit: number;
   /** The maximum number of positions in one `order` segment. */
@@ -60,6 +60,6 @@ export interface Ordering extends SegmentHandler {
    * received. No method is called afterwards.
    */
   flush(cut: readonly number[]): void;
-  /** Adds to `to` the processes that block the head of the hold-back queue. */
-  collectAwaited(to: ProcessId[]): void;
+  /** Appends to `awaited` the processes that block the head of the hold-back queue. */
+  collectAwaited(awaited: ProcessId[]): void;
 }

@@ -40,9 +40,9 @@ export class SequencerOrdering implements Ordering {
   readonly #context: OrderingContext;
   readonly #holdback: readonly SegmentQueue[];
   /** At the sequencer: the last sequenced segment of each process. */
-  readonly #sequenced: number[];
+  readonly #lastSequencedSeqs: number[];
   /** For each process, a cached lower bound of its last safe segment. */
-  readonly #safe: number[];
+  readonly #lastSafeSeqs: number[];
 
   readonly time = NaN;
   readonly isUniform: boolean;
@@ -51,13 +51,13 @@ export class SequencerOrdering implements Ordering {
     const { size, limit, hasViewChanges } = context;
     this.#context = context;
     this.#holdback = Array.from({ length: size }, () => new SegmentQueue(limit));
-    this.#sequenced = new Array(size).fill(0);
-    this.#safe = new Array(size).fill(hasViewChanges ? 0 : Infinity);
+    this.#lastSequencedSeqs = new Array(size).fill(0);
+    this.#lastSafeSeqs = new Array(size).fill(hasViewChanges ? 0 : Infinity);
     this.isUniform = hasViewChanges;
   }
 
   get writable(): boolean {
-    // The other half is reserved for the fragments of the next message.
+    // Half of the queue is reserved for the fragments of the next message.
     return this.room > this.#context.limit / 2;
   }
 
@@ -83,20 +83,20 @@ export class SequencerOrdering implements Ordering {
     this.#deliverSequenced();
   }
 
-  collectAwaited(to: ProcessId[]): void {
-    const stream = this.#holdback[SEQUENCER]!;
-    if (stream.count === 0) {
-      if (this.#holdback.some(({ count }) => count > 0)) to.push(SEQUENCER);
+  collectAwaited(awaited: ProcessId[]): void {
+    const sequencerQueue = this.#holdback[SEQUENCER]!;
+    if (sequencerQueue.count === 0) {
+      if (this.#holdback.some(({ count }) => count > 0)) awaited.push(SEQUENCER);
       return;
     }
-    this.#collectUnacknowledged(SEQUENCER, stream.seq, to);
-    if (stream.kind !== SegmentKind.order) return;
-    for (let i = 0; i < positionCount(stream.payload); i++) {
-      const p = processAt(stream.payload, i);
-      const seq = seqAt(stream.payload, i);
+    this.#collectUnacknowledged(SEQUENCER, sequencerQueue.seq, awaited);
+    if (sequencerQueue.kind !== SegmentKind.order) return;
+    for (let i = 0; i < positionCount(sequencerQueue.payload); i++) {
+      const p = processAt(sequencerQueue.payload, i);
+      const seq = seqAt(sequencerQueue.payload, i);
       const isReceived = this.#holdback[p]!.lastSeq >= seq;
-      if (isReceived) this.#collectUnacknowledged(p, seq, to);
-      else if (p !== this.#context.self) to.push(p);
+      if (isReceived) this.#collectUnacknowledged(p, seq, awaited);
+      else if (p !== this.#context.self) awaited.push(p);
     }
   }
 
@@ -105,7 +105,7 @@ export class SequencerOrdering implements Ordering {
    * sequenced segments up to the first that no survivor has, and then the rest, sender by sender.
    */
   flush(): void {
-    this.#safe.fill(Infinity);
+    this.#lastSafeSeqs.fill(Infinity);
     this.#deliverSequenced();
     for (const [p, queue] of this.#holdback.entries()) {
       if (p !== SEQUENCER) this.#deliverUpTo(p, queue.lastSeq);
@@ -115,36 +115,38 @@ export class SequencerOrdering implements Ordering {
   /** At the sequencer: assigns positions to all received segments. */
   #assignPositions(): void {
     const { transport, positionLimit } = this.#context;
-    for (let positions = this.#unsequenced(); positions.length > 0;) {
+    for (let positions = this.#unsequencedPositions(); positions.length > 0;) {
       const batch = positions.slice(0, positionLimit);
       if (transport.room <= 0) return; // The send queue is full, because a member doesn't acknowledge.
       this.multicast(SegmentKind.order, writePositions(batch));
-      for (const [p, seq] of batch) this.#sequenced[p] = seq;
+      for (const [p, seq] of batch) this.#lastSequencedSeqs[p] = seq;
       positions = positions.slice(positionLimit);
     }
   }
 
   /** Returns the last segment of each process that has unsequenced segments. */
-  #unsequenced(): [ProcessId, number][] {
+  #unsequencedPositions(): [ProcessId, number][] {
     return this.#holdback.flatMap(({ count, lastSeq }, p) =>
-      p === SEQUENCER || count === 0 || lastSeq === this.#sequenced[p] ? [] : [[p, lastSeq]]
+      p === SEQUENCER || count === 0 || lastSeq === this.#lastSequencedSeqs[p] ? [] : [[p, lastSeq]]
     );
   }
 
   /** Follows the sequencer's stream, as far as its segments have been received and are safe. */
   #deliverSequenced(): void {
-    const stream = this.#holdback[SEQUENCER]!;
+    const sequencerQueue = this.#holdback[SEQUENCER]!;
     const { sink } = this.#context;
-    while (!sink.isBudgetSpent && stream.count > 0 && this.#isSafe(SEQUENCER, stream.seq)) {
-      const { kind, payload } = stream;
+    while (
+      !sink.isBudgetSpent && sequencerQueue.count > 0 && this.#isSafe(SEQUENCER, sequencerQueue.seq)
+    ) {
+      const { kind, payload } = sequencerQueue;
       if (kind === SegmentKind.order) {
         if (!this.#deliverPositions(payload)) {
           ORDER_COVERAGE.sequencer.waitedForMessage.hit();
           return;
         }
-        stream.pop();
+        sequencerQueue.pop();
       } else {
-        stream.pop();
+        sequencerQueue.pop();
         sink.deliverSegment(SEQUENCER, kind, payload);
       }
     }
@@ -178,14 +180,14 @@ export class SequencerOrdering implements Ordering {
 
   /** Whether the survivors of any failure will have this segment of p. */
   #isSafe(p: ProcessId, seq: number): boolean {
-    if (seq > this.#safe[p]!) this.#safe[p] = this.#context.ackMatrix.safe(p);
-    return seq <= this.#safe[p]!;
+    if (seq > this.#lastSafeSeqs[p]!) this.#lastSafeSeqs[p] = this.#context.ackMatrix.safe(p);
+    return seq <= this.#lastSafeSeqs[p]!;
   }
 
-  /** If the segment isn't safe yet, adds to `to` the members that aren't known to have it. */
-  #collectUnacknowledged(p: ProcessId, seq: number, to: ProcessId[]): void {
+  /** If the segment isn't safe yet, appends to `awaited` the members that may be missing it. */
+  #collectUnacknowledged(p: ProcessId, seq: number, awaited: ProcessId[]): void {
     if (this.#isSafe(p, seq)) return;
     const { self, size, ackMatrix } = this.#context;
-    for (let q = 0; q < size; q++) if (q !== self && !ackMatrix.has(q, p, seq)) to.push(q);
+    for (let q = 0; q < size; q++) if (q !== self && !ackMatrix.has(q, p, seq)) awaited.push(q);
   }
 }

@@ -7,7 +7,7 @@
  * on receipt of m:  deliver m, unless it is a duplicate
  * ```
  *
- * This is what a program gets from plain UDP, and the baseline that the orders are compared with.
+ * This is what a program gets from raw UDP, and the baseline that the orders are compared with.
  */
 
 import type { Millis, ProcessId } from "../../../base/process.ts";
@@ -16,7 +16,7 @@ import { concatBytes, splitIntoFragments } from "../fragmentation.ts";
 import { Frame, FrameKind, type GroupOutbox, MAX_MESSAGE_BYTES } from "../frame.ts";
 
 /** The maximum number of incomplete messages per sender. The oldest is evicted. */
-const MAX_INCOMPLETE = 16;
+const MAX_INCOMPLETE_MESSAGES = 16;
 
 export class UnorderedMulticast {
   readonly #self: ProcessId;
@@ -31,7 +31,7 @@ export class UnorderedMulticast {
    */
   constructor(
     self: ProcessId,
-    size: number,
+    groupSize: number,
     outbox: GroupOutbox,
     fragmentBytes: number,
     dedupWindow: number,
@@ -39,10 +39,10 @@ export class UnorderedMulticast {
     this.#self = self;
     this.#outbox = outbox;
     this.#fragmentBytes = fragmentBytes;
-    this.#frame = new Frame(size);
+    this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.bestEffort;
     this.#frame.from = self;
-    this.#streams = Array.from({ length: size }, () => new BestEffortStream(dedupWindow));
+    this.#streams = Array.from({ length: groupSize }, () => new BestEffortStream(dedupWindow));
   }
 
   multicast(seq: number, payload: Uint8Array): void {
@@ -84,15 +84,15 @@ export class UnorderedMulticast {
 class BestEffortStream {
   delivered = 0;
   latestAt: Millis = -Infinity;
-  #highest = 0;
+  #highestSeq = 0;
   readonly #dedupWindow: number;
-  /** A bit for each of the messages `#highest - #dedupWindow + 1` to `#highest`. */
-  readonly #seen: Uint8Array;
-  readonly #incomplete = new Map<number, IncompleteMessage>();
+  /** A bit for each of the messages `#highestSeq - #dedupWindow + 1` to `#highestSeq`. */
+  readonly #seenBits: Uint8Array;
+  readonly #incompleteMessages = new Map<number, IncompleteMessage>();
 
   constructor(dedupWindow: number) {
     this.#dedupWindow = dedupWindow;
-    this.#seen = new Uint8Array(dedupWindow / 8);
+    this.#seenBits = new Uint8Array(dedupWindow / 8);
   }
 
   /** Returns the message that this frame completes, unless it was already delivered. */
@@ -107,53 +107,53 @@ class BestEffortStream {
   }
 
   #assemble(frame: Frame): Uint8Array | null {
-    let incomplete = this.#incomplete.get(frame.bestEffortSeq);
-    if (incomplete === undefined) {
-      incomplete = { parts: [], fragments: frame.fragments, receivedCount: 0, sizeBytes: 0 };
-      this.#incomplete.set(frame.bestEffortSeq, incomplete);
-      if (this.#incomplete.size > MAX_INCOMPLETE) {
+    let message = this.#incompleteMessages.get(frame.bestEffortSeq);
+    if (message === undefined) {
+      message = { parts: [], fragments: frame.fragments, receivedCount: 0, sizeBytes: 0 };
+      this.#incompleteMessages.set(frame.bestEffortSeq, message);
+      if (this.#incompleteMessages.size > MAX_INCOMPLETE_MESSAGES) {
         ORDER_COVERAGE.none.evicted.hit();
-        for (const oldest of this.#incomplete.keys()) {
-          this.#incomplete.delete(oldest);
+        for (const oldestSeq of this.#incompleteMessages.keys()) {
+          this.#incompleteMessages.delete(oldestSeq);
           break;
         }
       }
     }
     const fragment = frame.payloads[0]!;
-    if (frame.fragments !== incomplete.fragments) return null; // One of the fragments is forged.
-    if (incomplete.parts[frame.fragment] !== undefined) return null;
-    if (incomplete.sizeBytes + fragment.length > MAX_MESSAGE_BYTES) return null;
-    // Copy the fragment, because a view would keep the socket's whole receive block alive.
-    incomplete.parts[frame.fragment] = fragment.slice();
-    incomplete.sizeBytes += fragment.length;
-    if (++incomplete.receivedCount < frame.fragments) return null;
-    this.#incomplete.delete(frame.bestEffortSeq);
-    return concatBytes(incomplete.parts, incomplete.sizeBytes);
+    if (frame.fragments !== message.fragments) return null; // One of the fragments is forged.
+    if (message.parts[frame.fragment] !== undefined) return null;
+    if (message.sizeBytes + fragment.length > MAX_MESSAGE_BYTES) return null;
+    // Copy the fragment, because a subarray would keep the socket's whole receive buffer alive.
+    message.parts[frame.fragment] = fragment.slice();
+    message.sizeBytes += fragment.length;
+    if (++message.receivedCount < frame.fragments) return null;
+    this.#incompleteMessages.delete(frame.bestEffortSeq);
+    return concatBytes(message.parts, message.sizeBytes);
   }
 
   #hasSeen(seq: number): boolean {
-    if (seq > this.#highest) return false;
-    if (seq <= this.#highest - this.#dedupWindow) {
+    if (seq > this.#highestSeq) return false;
+    if (seq <= this.#highestSeq - this.#dedupWindow) {
       ORDER_COVERAGE.none.tooOld.hit();
       return true;
     }
     const bit = seq % this.#dedupWindow;
-    return (this.#seen[bit >> 3]! & (1 << (bit & 7))) !== 0;
+    return (this.#seenBits[bit >> 3]! & (1 << (bit & 7))) !== 0;
   }
 
   #markSeen(seq: number): void {
-    if (seq > this.#highest) {
-      if (seq - this.#highest >= this.#dedupWindow) this.#seen.fill(0);
-      else for (let s = this.#highest + 1; s < seq; s++) this.#clearSeen(s);
-      this.#highest = seq;
+    if (seq > this.#highestSeq) {
+      if (seq - this.#highestSeq >= this.#dedupWindow) this.#seenBits.fill(0);
+      else for (let s = this.#highestSeq + 1; s < seq; s++) this.#clearSeen(s);
+      this.#highestSeq = seq;
     }
     const bit = seq % this.#dedupWindow;
-    this.#seen[bit >> 3]! |= 1 << (bit & 7);
+    this.#seenBits[bit >> 3]! |= 1 << (bit & 7);
   }
 
   #clearSeen(seq: number): void {
     const bit = seq % this.#dedupWindow;
-    this.#seen[bit >> 3]! &= ~(1 << (bit & 7));
+    this.#seenBits[bit >> 3]! &= ~(1 << (bit & 7));
   }
 }
 

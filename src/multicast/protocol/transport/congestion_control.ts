@@ -1,12 +1,12 @@
 /**
- * Delay-based congestion control: the congestion window and the pacing rate of the path to one
- * member.
+ * Delay-based congestion control: the congestion window and the pacing rate of the network path to
+ * one member. A *round* is one round trip's worth of data.
  *
- * The window grows while datagrams see no queueing delay. When they do, it shrinks to what the path
- * carries without a queue. If the queue persists after repeated reductions, competing flows are
- * filling it, and the window then behaves like theirs. The design follows YeAH-TCP (Baiocchi,
- * Castellani and Vacirca 2007), with the delay signal of HyStart++ (RFC 9406), pacing as in BBR,
- * and CUBIC (RFC 9438) against competing flows.
+ * The window grows while datagrams see no queueing delay. When they do, the window shrinks to the
+ * amount that the path carries without a queue. If the queue persists after repeated reductions,
+ * competing flows are filling it, and the window then behaves like theirs. The design follows
+ * YeAH-TCP (Baiocchi, Castellani and Vacirca 2007), with the delay signal of HyStart++ (RFC 9406),
+ * pacing as in BBR, and CUBIC (RFC 9438) against competing flows.
  *
  * Loss without queueing delay doesn't count as congestion unless the loss rate is high, which means
  * that a device on the path drops the excess.
@@ -24,34 +24,36 @@ import { WindowedMin } from "./windowed_min.ts";
 const SATURATED_ROUNDS = 8;
 
 /** Counts the rounds by the factor that limited the stream. */
-class RoundLimits {
+class LimitingFactorCounts {
   readonly #counts: Record<PathLimit, number> = { sender: 0, start: 0, path: 0, receiver: 0 };
-  #consecutiveBusy = 0;
+  #consecutiveBusyRounds = 0;
 
   rounds = 0;
 
   /**
    * Records the limiting factor of a finished round.
    *
-   * @param isSlowStart Whether the window was still doubling, which says nothing about the path.
+   * @param isSlowStart Whether the window was still doubling. Such a round doesn't show saturation.
    */
   add(limit: PathLimit, isSlowStart: boolean): void {
     this.rounds++;
     this.#counts[limit]++;
-    this.#consecutiveBusy = limit === "sender" || isSlowStart ? 0 : this.#consecutiveBusy + 1;
+    this.#consecutiveBusyRounds = limit === "sender" || isSlowStart
+      ? 0
+      : this.#consecutiveBusyRounds + 1;
   }
 
   /** The limiting factor of most rounds. */
   get dominant(): PathLimit {
     const { sender, receiver, start } = this.#counts;
-    const busy = this.rounds - sender;
-    if (busy <= sender) return "sender";
-    if (2 * receiver > busy) return "receiver";
-    return 2 * start > busy ? "start" : "path";
+    const busyRounds = this.rounds - sender;
+    if (busyRounds <= sender) return "sender";
+    if (2 * receiver > busyRounds) return "receiver";
+    return 2 * start > busyRounds ? "start" : "path";
   }
 
   get isSaturated(): boolean {
-    return this.#consecutiveBusy > SATURATED_ROUNDS;
+    return this.#consecutiveBusyRounds > SATURATED_ROUNDS;
   }
 }
 
@@ -89,9 +91,9 @@ const MIN_PACING_FRACTION = 1 / 4;
  */
 const MAX_PACING_RTT_MS: Millis = 1000;
 
-/** Uncongested networks lose up to this fraction, and this few lost datagrams may be random. */
+/** Uncongested networks lose up to this fraction of datagrams, and up to this many per round. */
 const BACKGROUND_LOSS_RATE = 0.04;
-const RANDOM_LOSSES = 3;
+const MAX_RANDOM_LOSSES = 3;
 
 /** Losing this fraction of the window in slow start means that it has overshot. */
 const OVERSHOOT_LOSS_FRACTION = 1 / 8;
@@ -103,22 +105,23 @@ const MIN_DECREASE_FACTOR = 0.7;
 const RECOVERY_ROUNDS = 2;
 
 /** A queue that returns more often than this is caused by competing flows. */
-const MAX_QUEUE_SIGNALS = 3;
+const MAX_QUEUE_RECURRENCES = 3;
 
 /** The competing flows are gone after more than this many rounds without a queue. */
 const QUEUE_FREE_ROUNDS = 1;
-/** The same after a loss, from which the competing flows need time to recover. */
+/** Replaces `QUEUE_FREE_ROUNDS` after a loss, from which competing flows need time to recover. */
 const QUEUE_FREE_ROUNDS_AFTER_LOSS = 12;
 
 /**
- * A round without a queue reduces `#queueSignals` by only this much, since it may be a false
+ * A round without a queue reduces `#queueRecurrences` by only this much, since it may be a false
  * reading.
  */
-const QUEUE_SIGNAL_DECAY = 1 / 4;
+const QUEUE_RECURRENCE_DECAY = 1 / 4;
 
 /**
  * Against competing flows, the window grows by this fraction per round trip until two losses have
- * shown the path's capacity. Those flows filled the path in the same way, and hold most of it.
+ * shown the path's capacity. The fast growth is fair: the competing flows filled the path in the
+ * same way, and hold most of its capacity.
  */
 const CATCH_UP_FRACTION = 1 / 8;
 const LOSSES_BEFORE_CUBIC = 2;
@@ -130,7 +133,7 @@ const SMALL_WINDOW_BYTES = 16 * 1024;
  * If the queue-free capacity falls to this fraction of its recent maximum, competing flows have
  * taken the rest.
  */
-const FAIR_SHARE = 0.6;
+const MIN_CAPACITY_FRACTION = 0.6;
 
 /**
  * Minimum delays are taken over the last 10 to 20 seconds, because paths change and clocks drift.
@@ -148,10 +151,10 @@ const OWN_QUEUE_DELAY_FRACTION = 0.8;
 const LOCAL_RTT_MS: Millis = 1;
 
 /**
- * Busy processes reply this late. The minimum of several samples is closer to the path's round-trip
- * time.
+ * A busy process may reply this late. The minimum of several samples is closer to the path's true
+ * round-trip time.
  */
-const BUSY_REPLY_MS: Millis = 60;
+const BUSY_REPLY_DELAY_MS: Millis = 60;
 
 /**
  * On a path shorter than this, and without competing flows, the window is at most a multiple of the
@@ -174,12 +177,12 @@ interface PendingSample {
 type Phase = "slow-start" | "avoidance" | "competing";
 
 export class CongestionWindow {
-  readonly #shareBytes: number;
+  readonly #bufferShareBytes: number;
   readonly #isNetworkPath: boolean;
   readonly #minRtt = new WindowedMin(FILTER_WINDOW_MS);
   readonly #minOneWay = new WindowedMin(FILTER_WINDOW_MS);
   readonly #pendingSamples: PendingSample[] = [];
-  #sampleAt: Millis = -Infinity;
+  #nextSampleAt: Millis = -Infinity;
   #sampledBytes = -Infinity;
 
   #windowBytes: number;
@@ -188,15 +191,15 @@ export class CongestionWindow {
   /** The growth function against competing flows. */
   #cubic: Cubic | null = null;
   /** The delivery rate in bytes per millisecond: smoothed, and of the latest round. */
-  #rate = 0;
-  #roundRate = 0;
+  #deliveryRate = 0;
+  #roundDeliveryRate = 0;
 
-  /** How often a queue has returned. */
-  #queueSignals = 0;
+  /** How often a queue has returned after a reduction. */
+  #queueRecurrences = 0;
   /** The number of consecutive rounds without a queue while competing. */
   #queueFreeRounds = 0;
   /** The number of losses since competing flows were detected. */
-  #losses = 0;
+  #competingLossCount = 0;
   /** The recent maximum of the queue-free capacity, as the minimum of its negation. */
   readonly #negatedMaxCapacity = new WindowedMin(FILTER_WINDOW_MS);
   /** The number of rounds until the window is adjusted again. */
@@ -209,39 +212,40 @@ export class CongestionWindow {
   #hasTimedOut = false;
 
   // A round ends when all bytes that were in flight at its start have arrived.
-  #roundEnd = 0;
+  #roundEndBytes = 0;
   #roundStartedAt: Millis = 0;
-  #arrivedBefore = 0;
+  #arrivedBytesAtRoundStart = 0;
   readonly #delays = new QueueDelaySamples();
   #lostBytes = 0;
   #lostDatagrams = 0;
   #lossyRounds = 0;
   /**
-   * Whether the path has limited the stream in this round, and whether the window did rather than
-   * the pacer.
+   * Whether the path has limited the stream in this round, and whether the limit was the window
+   * rather than the pacing rate.
    */
-  #isBusy = false;
-  #isFull = false;
-  #wasBusy = false;
+  #isPathLimited = false;
+  #isWindowLimited = false;
+  #wasPathLimited = false;
   /** The queueing delay of the previous round. */
   #queueDelayMs: Millis = 0;
 
-  readonly #limits = new RoundLimits();
+  readonly #limitingFactors = new LimitingFactorCounts();
 
   /** The receiver's rate limit in bytes per millisecond, and when it expires. */
   #receiverRate = Infinity;
   #receiverRateUntil: Millis = -Infinity;
 
-  /** The total bytes that are no longer in flight. */
+  /** The total bytes that are no longer in flight, because they have arrived or are lost. */
   arrivedBytes = 0;
 
   /**
-   * @param shareBytes This sender's share of the receiver's socket buffer.
-   * @param isNetworkPath Whether a network can hold more bytes in flight than that.
+   * @param bufferShareBytes This sender's share of the receiver's socket buffer.
+   * @param isNetworkPath Whether the path crosses a network, which can hold more bytes in flight
+   * than that share.
    */
-  constructor(shareBytes: number, isNetworkPath: boolean) {
+  constructor(bufferShareBytes: number, isNetworkPath: boolean) {
     this.#isNetworkPath = isNetworkPath;
-    this.#shareBytes = this.#windowBytes = shareBytes;
+    this.#bufferShareBytes = this.#windowBytes = bufferShareBytes;
   }
 
   get bytes(): number {
@@ -255,7 +259,7 @@ export class CongestionWindow {
 
   /** The pacing rate, in bytes per millisecond. */
   get rate(): number {
-    return Math.min(this.#receiverRate, this.#pathRate);
+    return Math.min(this.#receiverRate, this.#pathPacingRate);
   }
 
   /** Applies the receiver's advertised rate limit. */
@@ -266,25 +270,25 @@ export class CongestionWindow {
   }
 
   /** Traffic within one machine isn't paced. */
-  get #pathRate(): number {
+  get #pathPacingRate(): number {
     if (this.#mayBeLocal || this.shortestMs <= 2 * LOCAL_RTT_MS) return Infinity;
-    const ms = Math.min(this.shortestMs, MAX_PACING_RTT_MS);
+    const roundTripMs = Math.min(this.shortestMs, MAX_PACING_RTT_MS);
     if (this.#phase === "competing") {
-      return PACING_GAIN * this.#windowBytes / (ms + this.#queueDelayMs);
+      return PACING_GAIN * this.#windowBytes / (roundTripMs + this.#queueDelayMs);
     }
-    const fullRate = this.#windowBytes / ms;
+    const fullRate = this.#windowBytes / roundTripMs;
     if (this.#phase === "slow-start") return 2 * fullRate;
     // An application-limited stream may use the full rate to catch up.
-    return this.#wasBusy
-      ? Math.max(PACING_GAIN * this.#rate, MIN_PACING_FRACTION * fullRate)
+    return this.#wasPathLimited
+      ? Math.max(PACING_GAIN * this.#deliveryRate, MIN_PACING_FRACTION * fullRate)
       : fullRate;
   }
 
   /** The factor that has limited the stream most of the time, as far as this path can see. */
   get limitedBy(): PathLimit {
-    const { dominant } = this.#limits;
+    const { dominant: dominantFactor } = this.#limitingFactors;
     const isRemote = this.#isNetworkPath && this.shortestMs > LOCAL_RTT_MS;
-    return dominant === "sender" || isRemote ? dominant : "receiver";
+    return dominantFactor === "sender" || isRemote ? dominantFactor : "receiver";
   }
 
   /**
@@ -292,25 +296,23 @@ export class CongestionWindow {
    */
   get #mayBeLocal(): boolean {
     const { value, count } = this.#minRtt;
-    return !this.#isNetworkPath || count === 0 || value <= LOCAL_RTT_MS + BUSY_REPLY_MS / count;
+    return !this.#isNetworkPath || count === 0 ||
+      value <= LOCAL_RTT_MS + BUSY_REPLY_DELAY_MS / count;
   }
 
   /** Whether this path has limited the stream in this round or the last. */
   get isBusy(): boolean {
-    return this.#isBusy || this.#wasBusy;
+    return this.#isPathLimited || this.#wasPathLimited;
   }
 
   get isSaturated(): boolean {
-    return this.#limits.isSaturated;
+    return this.#limitingFactors.isSaturated;
   }
 
-  /**
-   * Records that the path limits the stream: by its window if `isFull`, otherwise by its pacing
-   * rate.
-   */
-  markLimiting(isFull: boolean): void {
-    this.#isBusy = true;
-    if (isFull) this.#isFull = true;
+  /** Records that the path limits the stream, either by its window or by its pacing rate. */
+  markLimiting(isWindowLimited: boolean): void {
+    this.#isPathLimited = true;
+    if (isWindowLimited) this.#isWindowLimited = true;
   }
 
   /**
@@ -319,22 +321,23 @@ export class CongestionWindow {
    * @param sentBytes The total bytes sent so far.
    */
   startSample(sentBytes: number, now: Millis): boolean {
-    // In slow start, a stream that fits into the window is sent before samples could help.
-    const isInUse = this.#phase === "slow-start" ? this.#isFull : this.#isBusy;
-    if (!isInUse || now < this.#sampleAt) return false;
+    // In slow start, sample only if the window is full. A smaller stream is completely sent before
+    // samples could help.
+    const isInUse = this.#phase === "slow-start" ? this.#isWindowLimited : this.#isPathLimited;
+    if (!isInUse || now < this.#nextSampleAt) return false;
     // A measurement costs two datagrams, so slow streams are sampled rarely.
     if (
       sentBytes < this.#sampledBytes + MIN_BYTES_PER_SAMPLE &&
-      now < this.#sampleAt + MAX_SAMPLE_INTERVAL_MS
+      now < this.#nextSampleAt + MAX_SAMPLE_INTERVAL_MS
     ) {
       return false;
     }
     this.#sampledBytes = sentBytes;
-    const ms = this.#minRtt.value;
-    const pauseMs = ms <= 2 * LOCAL_RTT_MS
+    const roundTripMs = this.#minRtt.value;
+    const intervalMs = roundTripMs <= 2 * LOCAL_RTT_MS
       ? MAX_SAMPLE_INTERVAL_MS
-      : Math.min(ms, MAX_SAMPLE_INTERVAL_MS) / SAMPLES_PER_RTT;
-    this.#sampleAt = now + Math.max(pauseMs, 1);
+      : Math.min(roundTripMs, MAX_SAMPLE_INTERVAL_MS) / SAMPLES_PER_RTT;
+    this.#nextSampleAt = now + Math.max(intervalMs, 1);
     this.#pendingSamples.push({ at: now, sentBytes, inFlightBytes: sentBytes - this.arrivedBytes });
     return true;
   }
@@ -347,22 +350,23 @@ export class CongestionWindow {
    * matters: the return path may be congested by other senders.
    * @param sentBytes The total bytes sent so far.
    */
-  sample(ms: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
-    this.#minRtt.add(ms, now);
+  sample(roundTripMs: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
+    this.#minRtt.add(roundTripMs, now);
     this.#minOneWay.add(oneWayMs, now);
-    if (this.#limits.rounds === 0) {
-      this.#windowBytes = Math.min(this.#shareBytes, INITIAL_WINDOW_BYTES);
+    if (this.#limitingFactors.rounds === 0) {
+      this.#windowBytes = Math.min(this.#bufferShareBytes, INITIAL_WINDOW_BYTES);
     }
     let pending: PendingSample | null = null;
     while (
-      this.#pendingSamples.length > 0 && this.#pendingSamples[0]!.at <= now - ms + EPSILON_MS
+      this.#pendingSamples.length > 0 &&
+      this.#pendingSamples[0]!.at <= now - roundTripMs + EPSILON_MS
     ) {
       pending = this.#pendingSamples.shift()!;
     }
     if (pending === null || this.#mayBeLocal) return;
     this.onAcked(pending.sentBytes, sentBytes, now);
-    const shortestMs = this.#minRtt.value;
-    this.#delays.add(oneWayMs - this.#minOneWay.value, pending.inFlightBytes, shortestMs);
+    const minRoundTripMs = this.#minRtt.value;
+    this.#delays.add(oneWayMs - this.#minOneWay.value, pending.inFlightBytes, minRoundTripMs);
     // Slow start overshoots quickly, so react to the latest samples instead of waiting for the
     // round's minimum.
     if (this.#phase !== "slow-start" || !this.#delays.isBatchComplete) return;
@@ -379,9 +383,12 @@ export class CongestionWindow {
   onLoss(bytes: number, datagramBytes: number): void {
     this.#lostBytes += bytes;
     this.#lostDatagrams += Math.ceil(bytes / datagramBytes);
-    const isTooMuch = this.#lostDatagrams > RANDOM_LOSSES &&
+    const hasOvershot = this.#lostDatagrams > MAX_RANDOM_LOSSES &&
       this.#lostBytes > OVERSHOOT_LOSS_FRACTION * this.#windowBytes;
-    if (this.#phase !== "slow-start" || this.#recoveryRounds > 0 || !isTooMuch || !this.#isFull) {
+    if (
+      this.#phase !== "slow-start" || this.#recoveryRounds > 0 || !hasOvershot ||
+      !this.#isWindowLimited
+    ) {
       return;
     }
     // React within the round, but not to the first burst of losses: the receiver may only have
@@ -394,11 +401,11 @@ export class CongestionWindow {
   /** Records that bytes counted as lost were only late. Undoes a reduction that they caused. */
   onSpuriousLoss(bytes: number): void {
     this.#lostBytes = Math.max(0, this.#lostBytes - bytes);
-    const before = this.#beforeLoss;
-    if (before === null || (before.lostBytes -= bytes) > 0) return;
+    const savedState = this.#beforeLoss;
+    if (savedState === null || (savedState.lostBytes -= bytes) > 0) return;
     this.#beforeLoss = null;
-    this.#cubic = before.cubic;
-    this.#setWindow(Math.max(this.#windowBytes, before.windowBytes));
+    this.#cubic = savedState.cubic;
+    this.#setWindow(Math.max(this.#windowBytes, savedState.windowBytes));
   }
 
   /**
@@ -415,60 +422,68 @@ export class CongestionWindow {
     const newBytes = bytes - this.arrivedBytes;
     if (newBytes <= 0) return;
     this.arrivedBytes = bytes;
-    if (this.#isFull) this.#grow(newBytes, now);
+    if (this.#isWindowLimited) this.#grow(newBytes, now);
     // A gap report advances `bytes` a little early, so a round also lasts at least one round trip.
-    const isLong = now >= this.#roundStartedAt + this.#minRtt.value || this.#limits.rounds === 0;
-    if (bytes >= this.#roundEnd && isLong) this.#endRound(sentBytes, now);
+    const hasRoundTripElapsed = now >= this.#roundStartedAt + this.#minRtt.value ||
+      this.#limitingFactors.rounds === 0;
+    if (bytes >= this.#roundEndBytes && hasRoundTripElapsed) this.#endRound(sentBytes, now);
   }
 
   /** Whether all samples of this round show queueing delay. */
   get #isQueueing(): boolean {
-    const ms = this.#minRtt.value;
-    return this.#delays.indicatesQueue(ms, this.#shareBytes * ms / this.#windowBytes, this.#rate);
+    const roundTripMs = this.#minRtt.value;
+    return this.#delays.indicatesQueue(
+      roundTripMs,
+      this.#bufferShareBytes * roundTripMs / this.#windowBytes,
+      this.#deliveryRate,
+    );
   }
 
-  #grow(arrived: number, now: Millis): void {
+  #grow(arrivedBytes: number, now: Millis): void {
     if (this.#recoveryRounds > 0) return;
     if (this.#cubic !== null) this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
-    else if (this.#phase === "slow-start") this.#setWindow(this.#windowBytes + arrived);
+    else if (this.#phase === "slow-start") this.#setWindow(this.#windowBytes + arrivedBytes);
     else if (this.#phase === "competing") {
-      this.#setWindow(this.#windowBytes + CATCH_UP_FRACTION * arrived);
+      this.#setWindow(this.#windowBytes + CATCH_UP_FRACTION * arrivedBytes);
     } else if (!this.#isQueueing) {
-      const share = arrived / Math.max(arrived, this.#roundEnd - this.#arrivedBefore);
-      this.#setWindow(this.#windowBytes + this.#stepBytes * share);
+      const fraction = arrivedBytes /
+        Math.max(arrivedBytes, this.#roundEndBytes - this.#arrivedBytesAtRoundStart);
+      this.#setWindow(this.#windowBytes + this.#stepBytes * fraction);
     }
   }
 
   #endRound(sentBytes: number, now: Millis): void {
-    const arrived = this.arrivedBytes - this.#arrivedBefore;
-    const rate = Math.max(0, arrived - this.#lostBytes) / Math.max(1, now - this.#roundStartedAt);
-    this.#roundRate = rate;
+    const arrivedBytes = this.arrivedBytes - this.#arrivedBytesAtRoundStart;
+    const rate = Math.max(0, arrivedBytes - this.#lostBytes) /
+      Math.max(1, now - this.#roundStartedAt);
+    this.#roundDeliveryRate = rate;
     // An application-limited round doesn't lower the estimate: the path might have carried more.
-    this.#rate = Math.max(
+    this.#deliveryRate = Math.max(
       rate,
-      this.#rate + (this.#isBusy ? (rate - this.#rate) / SAMPLES_PER_RTT : 0),
+      this.#deliveryRate +
+        (this.#isPathLimited ? (rate - this.#deliveryRate) / SAMPLES_PER_RTT : 0),
     );
     this.#beforeLoss = null;
-    this.#adjustWindow(this.#lostBytes / (this.#lostBytes + arrived), now);
+    this.#adjustWindow(this.#lostBytes / (this.#lostBytes + arrivedBytes), now);
     if (this.#probeRttAt === Infinity) this.#probeRttAt = now + FILTER_WINDOW_MS;
-    else if (now >= this.#probeRttAt && this.#isFull && this.#recoveryRounds === 0) {
+    else if (now >= this.#probeRttAt && this.#isWindowLimited && this.#recoveryRounds === 0) {
       this.#startProbeRtt();
     }
 
-    this.#limits.add(this.#limitOfRound, this.#phase === "slow-start");
+    this.#limitingFactors.add(this.#roundLimitingFactor, this.#phase === "slow-start");
     if (this.#delays.shortestMs < Infinity) this.#queueDelayMs = this.#delays.shortestMs;
-    this.#roundEnd = sentBytes;
+    this.#roundEndBytes = sentBytes;
     this.#roundStartedAt = now;
-    this.#arrivedBefore = this.arrivedBytes;
+    this.#arrivedBytesAtRoundStart = this.arrivedBytes;
     this.#delays.startRound();
     this.#lostBytes = this.#lostDatagrams = 0;
-    this.#wasBusy = this.#isBusy;
-    this.#isBusy = this.#isFull = false;
+    this.#wasPathLimited = this.#isPathLimited;
+    this.#isPathLimited = this.#isWindowLimited = false;
   }
 
-  get #limitOfRound(): PathLimit {
-    if (!this.#isBusy) return "sender";
-    if (this.#receiverRate <= this.#pathRate) return "receiver";
+  get #roundLimitingFactor(): PathLimit {
+    if (!this.#isPathLimited) return "sender";
+    if (this.#receiverRate <= this.#pathPacingRate) return "receiver";
     return this.#phase === "slow-start" ? "start" : "path";
   }
 
@@ -481,8 +496,8 @@ export class CongestionWindow {
       this.#saveForUndo();
       this.#shrink(this.#windowBytes * Math.max(1 - lossRate, MIN_DECREASE_FACTOR));
     } else if (this.#isQueueing) this.#reactToQueue(now);
-    else if (this.#isFull && this.#phase === "avoidance") {
-      this.#queueSignals = Math.max(0, this.#queueSignals - QUEUE_SIGNAL_DECAY);
+    else if (this.#isWindowLimited && this.#phase === "avoidance") {
+      this.#queueRecurrences = Math.max(0, this.#queueRecurrences - QUEUE_RECURRENCE_DECAY);
       this.#stepBytes = Math.min(2 * this.#stepBytes, MAX_STEP_FRACTION * this.#windowBytes);
     }
   }
@@ -491,7 +506,7 @@ export class CongestionWindow {
    * Whether the loss rate has been high for two rounds. A single round may be a paused receiver.
    */
   #isLossy(lossRate: number): boolean {
-    const isLossy = lossRate > BACKGROUND_LOSS_RATE && this.#lostDatagrams > RANDOM_LOSSES;
+    const isLossy = lossRate > BACKGROUND_LOSS_RATE && this.#lostDatagrams > MAX_RANDOM_LOSSES;
     this.#lossyRounds = isLossy ? this.#lossyRounds + 1 : 0;
     return this.#lossyRounds > 1;
   }
@@ -502,7 +517,7 @@ export class CongestionWindow {
     this.#cubic = null;
     this.#phase = "slow-start";
     this.#beforeProbeRtt = null;
-    this.#queueSignals = this.#recoveryRounds = 0;
+    this.#queueRecurrences = this.#recoveryRounds = 0;
     this.#setWindow(Math.max(INITIAL_WINDOW_BYTES, this.#windowBytes / 4));
   }
 
@@ -515,7 +530,7 @@ export class CongestionWindow {
     this.#beforeProbeRtt = {
       windowBytes: this.#windowBytes,
       queueDelayMs,
-      rate: this.#roundRate,
+      rate: this.#roundDeliveryRate,
     };
     this.#recoveryRounds = RECOVERY_ROUNDS;
     this.#setWindow(this.#windowBytes / 2);
@@ -526,10 +541,10 @@ export class CongestionWindow {
     const { windowBytes, queueDelayMs, rate } = this.#beforeProbeRtt;
     this.#beforeProbeRtt = null;
     this.#probeRttAt = now + FILTER_WINDOW_MS;
-    const isOwnQueue = this.#roundRate > OWN_QUEUE_RATE_FRACTION * rate &&
+    const isOwnQueue = this.#roundDeliveryRate > OWN_QUEUE_RATE_FRACTION * rate &&
       this.#delays.shortestMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
-    const isAlone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
-    if (!isAlone) return this.#setWindow(windowBytes);
+    const areCompetitorsGone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
+    if (!areCompetitorsGone) return this.#setWindow(windowBytes);
     this.#cubic = null;
     if (this.#isQueueing) this.#shrink(this.#delays.capacityBytes);
     else this.#enterAvoidance();
@@ -543,20 +558,20 @@ export class CongestionWindow {
   #reactToQueue(now: Millis): void {
     // Both estimates are rough: a round that started with a smaller window delivers too little, and
     // the bytes in flight are approximate.
-    const shortestMs = this.#minRtt.value;
-    const share = shortestMs / Math.max(1, shortestMs, now - this.#roundStartedAt);
-    const arrived = share * (this.arrivedBytes - this.#arrivedBefore);
+    const minRoundTripMs = this.#minRtt.value;
+    const fraction = minRoundTripMs / Math.max(1, minRoundTripMs, now - this.#roundStartedAt);
+    const arrivedBytes = fraction * (this.arrivedBytes - this.#arrivedBytesAtRoundStart);
     const { capacityBytes: sampledCapacityBytes } = this.#delays;
-    const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrived));
+    const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrivedBytes));
     this.#negatedMaxCapacity.add(-Math.min(sampledCapacityBytes, capacityBytes), now);
     const maxCapacityBytes = -this.#negatedMaxCapacity.value;
-    const isOwnQueue = ++this.#queueSignals <= MAX_QUEUE_SIGNALS &&
-      capacityBytes > FAIR_SHARE * maxCapacityBytes;
+    const isOwnQueue = ++this.#queueRecurrences <= MAX_QUEUE_RECURRENCES &&
+      capacityBytes > MIN_CAPACITY_FRACTION * maxCapacityBytes;
     if (isOwnQueue || capacityBytes <= SMALL_WINDOW_BYTES) return this.#shrink(capacityBytes);
-    this.#queueSignals = this.#queueFreeRounds = 0;
+    this.#queueRecurrences = this.#queueFreeRounds = 0;
     this.#phase = "competing";
     this.#cubic = null;
-    this.#losses = 0;
+    this.#competingLossCount = 0;
     this.#setWindow(Math.max(capacityBytes, MIN_DECREASE_FACTOR * maxCapacityBytes));
   }
 
@@ -570,12 +585,12 @@ export class CongestionWindow {
     ) {
       this.#cubic = null;
       // If the queue returns soon, the competing flows have returned too.
-      this.#queueSignals = MAX_QUEUE_SIGNALS;
+      this.#queueRecurrences = MAX_QUEUE_RECURRENCES;
       return this.#enterAvoidance();
     }
     if (this.#lostDatagrams <= 1) return; // A single loss may be random.
     this.#saveForUndo();
-    if (this.#cubic === null && ++this.#losses < LOSSES_BEFORE_CUBIC) {
+    if (this.#cubic === null && ++this.#competingLossCount < LOSSES_BEFORE_CUBIC) {
       return this.#setWindow(MIN_DECREASE_FACTOR * this.#windowBytes);
     }
     this.#cubic = new Cubic(this.#windowBytes, now);
@@ -590,7 +605,7 @@ export class CongestionWindow {
   }
 
   #shrink(bytes: number): void {
-    if (this.#windowBytes > this.#shareBytes) TRANSPORT_COVERAGE.windowShrunk.hit();
+    if (this.#windowBytes > this.#bufferShareBytes) TRANSPORT_COVERAGE.windowShrunk.hit();
     this.#recoveryRounds = RECOVERY_ROUNDS;
     this.#enterAvoidance();
     this.#setWindow(bytes);
@@ -598,23 +613,26 @@ export class CongestionWindow {
 
   #enterAvoidance(): void {
     this.#phase = "avoidance";
-    const firstBytes = Math.max(STEP_BYTES, INITIAL_STEP_FRACTION * this.#windowBytes);
-    this.#stepBytes = Math.min(firstBytes, MAX_STEP_FRACTION * this.#windowBytes);
+    const initialStepBytes = Math.max(STEP_BYTES, INITIAL_STEP_FRACTION * this.#windowBytes);
+    this.#stepBytes = Math.min(initialStepBytes, MAX_STEP_FRACTION * this.#windowBytes);
   }
 
   #setWindow(bytes: number): void {
-    if (this.#mayBeLocal) this.#windowBytes = this.#shareBytes;
+    if (this.#mayBeLocal) this.#windowBytes = this.#bufferShareBytes;
     else {
-      const isNear = this.#phase !== "competing" && this.#limits.rounds > 0 &&
+      const isShortPath = this.#phase !== "competing" && this.#limitingFactors.rounds > 0 &&
         this.shortestMs < SHORT_PATH_MS;
-      const maxBytes = isNear
-        ? Math.max(this.#shareBytes, MAX_BDP_MULTIPLE * this.#rate * this.#minRtt.value)
+      const maxBytes = isShortPath
+        ? Math.max(
+          this.#bufferShareBytes,
+          MAX_BDP_MULTIPLE * this.#deliveryRate * this.#minRtt.value,
+        )
         : Infinity;
       this.#windowBytes = Math.max(
-        Math.min(MIN_WINDOW_BYTES, this.#shareBytes),
+        Math.min(MIN_WINDOW_BYTES, this.#bufferShareBytes),
         Math.min(bytes, maxBytes),
       );
     }
-    if (this.#windowBytes > this.#shareBytes) TRANSPORT_COVERAGE.windowGrew.hit();
+    if (this.#windowBytes > this.#bufferShareBytes) TRANSPORT_COVERAGE.windowGrew.hit();
   }
 }

@@ -40,15 +40,16 @@ export class Cubic {
   /** Returns the window at time `now`. */
   bytesAt(now: Millis, roundTripMs: Millis): number {
     const seconds = (now - this.#lossAt) / 1000;
-    const beyond = seconds - cubeRoot(Math.max(0, this.#maxWindow - this.#reducedWindow) / C);
-    const cubic = this.#maxWindow + C * beyond * beyond * beyond;
-    const reno = this.#reducedWindow +
+    const secondsPastMax = seconds -
+      cubeRoot(Math.max(0, this.#maxWindow - this.#reducedWindow) / C);
+    const cubicWindow = this.#maxWindow + C * secondsPastMax * secondsPastMax * secondsPastMax;
+    const renoWindow = this.#reducedWindow +
       RENO_INCREASE * (now - this.#lossAt) / Math.max(1, roundTripMs);
-    return Math.max(this.#reducedWindow, cubic, reno) * SEGMENT_BYTES;
+    return Math.max(this.#reducedWindow, cubicWindow, renoWindow) * SEGMENT_BYTES;
   }
 }
 
-/** Uses Newton's method, because `Math.cbrt` may differ between engines. */
+/** Computes the cube root by Newton's method, because `Math.cbrt` may differ between engines. */
 function cubeRoot(value: number): number {
   if (value === 0) return 0;
   let root = Math.max(1, value / 3);

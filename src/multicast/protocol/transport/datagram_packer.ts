@@ -14,25 +14,26 @@ const MIN_FREE_FRACTION = 1 / 8;
 export class DatagramPacker {
   /** The bytes available for segments in one datagram. */
   capacity: number;
-  #bytes = 0;
+  #usedBytes = 0;
 
-  constructor(capacity: number) {
-    this.capacity = capacity;
+  constructor(capacityBytes: number) {
+    this.capacity = capacityBytes;
   }
 
   startDatagram(): void {
-    this.#bytes = 0;
+    this.#usedBytes = 0;
   }
 
   /** Appends a segment, in a new datagram if it doesn't fit into the current one. */
   add(payloadBytes: number): void {
     const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
-    this.#bytes = this.#bytes + bytes > this.capacity ? bytes : this.#bytes + bytes;
+    this.#usedBytes = this.#usedBytes + bytes > this.capacity ? bytes : this.#usedBytes + bytes;
   }
 
   /** Whether a segment fits into the current, non-empty datagram. */
   fits(payloadBytes: number): boolean {
-    return this.#bytes > 0 && this.#bytes + payloadBytes + SEGMENT_OVERHEAD_BYTES <= this.capacity;
+    return this.#usedBytes > 0 &&
+      this.#usedBytes + payloadBytes + SEGMENT_OVERHEAD_BYTES <= this.capacity;
   }
 
   /**
@@ -40,8 +41,8 @@ export class DatagramPacker {
    * enough to fill the datagram.
    */
   nextFragmentBytes(payloadBytes: number): number {
-    const freeBytes = this.capacity - this.#bytes - SEGMENT_OVERHEAD_BYTES;
-    const isWorthFilling = this.#bytes > 0 && freeBytes > MIN_FREE_FRACTION * this.capacity;
+    const freeBytes = this.capacity - this.#usedBytes - SEGMENT_OVERHEAD_BYTES;
+    const isWorthFilling = this.#usedBytes > 0 && freeBytes > MIN_FREE_FRACTION * this.capacity;
     return isWorthFilling ? Math.min(payloadBytes, freeBytes) : payloadBytes;
   }
 }

@@ -21,8 +21,8 @@ const MAX_DELAY_MS: Millis = 10;
 const MIN_DELAY_MS: Millis = 1;
 
 /**
- * How long an acknowledgement that no delivery depends on waits for data to piggyback on. A sender
- * can request it earlier. (QUIC's max_ack_delay, RFC 9000, 18.2.)
+ * The maximum delay of an acknowledgement that no delivery depends on. It waits for data to
+ * piggyback on, unless a sender requests it earlier. (QUIC's max_ack_delay, RFC 9000, 18.2.)
  */
 export const MAX_ACK_DELAY_MS: Millis = 25;
 
@@ -53,7 +53,7 @@ export class AckTimer {
   schedule(now: Millis, slowestRoundTripMs: () => Millis): void {
     if (this.#deadline !== Infinity) return;
     this.#deadline = now +
-      (this.maxAckDelayMs > 0 ? this.maxAckDelayMs : delayMs(slowestRoundTripMs()));
+      (this.maxAckDelayMs > 0 ? this.maxAckDelayMs : ackDelayMs(slowestRoundTripMs()));
   }
 
   /** Makes an acknowledgement to all members due immediately. */
@@ -66,9 +66,9 @@ export class AckTimer {
   }
 }
 
-function delayMs(roundTripMs: Millis): Millis {
-  const delay = roundTripMs * DELAY_FRACTION;
-  return delay < MIN_DELAY_MS ? 0 : Math.min(delay, MAX_DELAY_MS);
+function ackDelayMs(roundTripMs: Millis): Millis {
+  const delayMs = roundTripMs * DELAY_FRACTION;
+  return delayMs < MIN_DELAY_MS ? 0 : Math.min(delayMs, MAX_DELAY_MS);
 }
 
 const REQUESTS_PER_WINDOW = 4;
@@ -82,8 +82,8 @@ const REQUESTS_PER_WINDOW = 4;
  */
 export class ImmediateAckPolicy {
   readonly #idleMs: Millis;
-  #lastSeq = 0;
-  #sentAt: Millis = -Infinity;
+  #lastRequestedSeq = 0;
+  #lastSentAt: Millis = -Infinity;
 
   /** @param idleMs The sender counts as idle after this long without sending. */
   constructor(idleMs: Millis) {
@@ -91,26 +91,29 @@ export class ImmediateAckPolicy {
   }
 
   /**
-   * Returns whether the segments up to `last`, which are being sent, should request an immediate
-   * acknowledgement, and if so records the request. All members have the segments up to `stable`.
+   * Returns whether the segments up to `lastSeq`, which are being sent, should request an immediate
+   * acknowledgement, and if so records the request.
    */
   shouldRequest(
     now: Millis,
-    last: number,
-    stable: number,
+    lastSeq: number,
+    stableSeq: number,
     isNearlyFull: boolean,
     isTimed: boolean,
   ): boolean {
-    const isAfterIdle = now >= this.#sentAt + this.#idleMs;
-    this.#sentAt = now;
-    const isRequestDue = (last - this.#lastSeq) * REQUESTS_PER_WINDOW >= last - stable;
+    const isAfterIdle = now >= this.#lastSentAt + this.#idleMs;
+    this.#lastSentAt = now;
+    const isRequestDue =
+      (lastSeq - this.#lastRequestedSeq) * REQUESTS_PER_WINDOW >= lastSeq - stableSeq;
     if (!isTimed && !isAfterIdle && !(isNearlyFull && isRequestDue)) return false;
-    this.#lastSeq = last;
+    this.#lastRequestedSeq = lastSeq;
     return true;
   }
 
-  /** Whether an acknowledgement up to `acknowledged` leaves a request unanswered. */
-  isPending(acknowledged: number): boolean {
-    return acknowledged < this.#lastSeq;
+  /**
+   * Whether the latest request is still unanswered by a member that has acknowledged `ackedSeq`.
+   */
+  isPending(ackedSeq: number): boolean {
+    return ackedSeq < this.#lastRequestedSeq;
   }
 }

@@ -37,41 +37,46 @@ export interface ReceivedSegments {
 export class LossReporter {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
-  readonly #received: Float64Array;
-  readonly #lost: Float64Array;
+  readonly #receivedCounts: Float64Array;
+  readonly #lostCounts: Float64Array;
   /** The datagrams recovered by FEC in the current report interval, and in the previous one. */
-  readonly #recovered: Float64Array;
-  readonly #recoveredBefore: Float64Array;
+  readonly #recoveredCounts: Float64Array;
+  readonly #previousRecoveredCounts: Float64Array;
   readonly #reportedAt: Float64Array;
   readonly #hasTraffic: Uint8Array;
 
-  constructor(self: ProcessId, size: number, outbox: FrameOutbox) {
+  constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox) {
     this.#outbox = outbox;
     this.#frame.kind = FrameKind.lost;
     this.#frame.from = self;
-    this.#received = new Float64Array(size);
-    this.#lost = new Float64Array(size);
-    this.#recovered = new Float64Array(size);
-    this.#recoveredBefore = new Float64Array(size);
-    this.#reportedAt = new Float64Array(size).fill(-Infinity);
-    this.#hasTraffic = new Uint8Array(size);
+    this.#receivedCounts = new Float64Array(groupSize);
+    this.#lostCounts = new Float64Array(groupSize);
+    this.#recoveredCounts = new Float64Array(groupSize);
+    this.#previousRecoveredCounts = new Float64Array(groupSize);
+    this.#reportedAt = new Float64Array(groupSize).fill(-Infinity);
+    this.#hasTraffic = new Uint8Array(groupSize);
   }
 
   /** Counts a frame. Call it before the stream receives the frame's segments. */
-  add({ kind, from: q, firstSeq, times, datagrams }: Frame, incoming: ReceivedSegments): void {
+  add(
+    { kind, from: q, firstSeq, times, datagrams: datagramCount }: Frame,
+    incoming: ReceivedSegments,
+  ): void {
     this.#hasTraffic[q] = 1;
-    if (this.#lost[q]! > 0 || this.#received[q]! < MAX_LOSSLESS_DATAGRAMS) this.#received[q]!++;
+    if (this.#lostCounts[q]! > 0 || this.#receivedCounts[q]! < MAX_LOSSLESS_DATAGRAMS) {
+      this.#receivedCounts[q]!++;
+    }
     if (kind === FrameKind.data && !this.#hasLosses(q)) return;
-    const missing = times.filter((_, i) => incoming.isMissing(firstSeq + i)).length;
+    const missingCount = times.filter((_, i) => incoming.isMissing(firstSeq + i)).length;
     // A recovered datagram may only be late, so it counts as lost only after another report
     // interval.
     if (kind === FrameKind.parity) {
-      this.#recovered[q]! += Math.ceil(datagrams * missing / times.length);
-    } else if (missing === 0) this.#undoLoss(q);
+      this.#recoveredCounts[q]! += Math.ceil(datagramCount * missingCount / times.length);
+    } else if (missingCount === 0) this.#undoLoss(q);
   }
 
-  onLoss(q: ProcessId, datagrams: number): void {
-    this.#lost[q]! += datagrams;
+  onLoss(q: ProcessId, datagramCount: number): void {
+    this.#lostCounts[q]! += datagramCount;
   }
 
   /**
@@ -80,36 +85,37 @@ export class LossReporter {
    * @param roundTripMs The minimum round-trip time to q.
    */
   tick(q: ProcessId, roundTripMs: Millis, now: Millis): void {
-    const lost = this.#lost[q]! + this.#recoveredBefore[q]!;
-    const received = this.#received[q]!;
+    const lostCount = this.#lostCounts[q]! + this.#previousRecoveredCounts[q]!;
+    const receivedCount = this.#receivedCounts[q]!;
     if (
       !this.#hasLosses(q) || this.#hasTraffic[q] === 0 ||
       now < this.#reportedAt[q]! + REPORT_INTERVAL_MS
     ) return;
     this.#reportedAt[q] = now;
     this.#hasTraffic[q] = 0;
-    const recovered = this.#recovered[q]!;
-    this.#lost[q] = (1 - DECAY_FRACTION) * lost;
-    this.#received[q] = (1 - DECAY_FRACTION) * received;
-    this.#recoveredBefore[q] = recovered;
-    this.#recovered[q] = 0;
-    if (lost < MIN_LOSS_RATE * (received + PRIOR_DATAGRAMS)) this.#lost[q] = 0;
+    const recoveredCount = this.#recoveredCounts[q]!;
+    this.#lostCounts[q] = (1 - DECAY_FRACTION) * lostCount;
+    this.#receivedCounts[q] = (1 - DECAY_FRACTION) * receivedCount;
+    this.#previousRecoveredCounts[q] = recoveredCount;
+    this.#recoveredCounts[q] = 0;
+    if (lostCount < MIN_LOSS_RATE * (receivedCount + PRIOR_DATAGRAMS)) this.#lostCounts[q] = 0;
     else if (roundTripMs >= MIN_RTT_MS) {
-      this.#frame.lostRate = (lost + recovered) / (lost + recovered + received + PRIOR_DATAGRAMS);
+      this.#frame.lostRate = (lostCount + recoveredCount) /
+        (lostCount + recoveredCount + receivedCount + PRIOR_DATAGRAMS);
       this.#outbox.send(q, this.#frame);
     }
   }
 
   /** Whether any of q's datagrams currently count as lost. */
   #hasLosses(q: ProcessId): boolean {
-    return this.#lost[q]! + this.#recoveredBefore[q]! + this.#recovered[q]! > 0;
+    return this.#lostCounts[q]! + this.#previousRecoveredCounts[q]! + this.#recoveredCounts[q]! > 0;
   }
 
   /** Takes back the loss of a datagram that has arrived late. */
   #undoLoss(q: ProcessId): void {
-    const counts = [this.#recovered, this.#recoveredBefore, this.#lost].find((counts) =>
-      counts[q]! > 0
-    )!;
+    const counts = [this.#recoveredCounts, this.#previousRecoveredCounts, this.#lostCounts].find((
+      counts,
+    ) => counts[q]! > 0)!;
     counts[q] = Math.max(0, counts[q]! - 1);
   }
 }
@@ -125,20 +131,20 @@ const MIN_STRIPE_MS: Millis = 4;
 /** The acceptable probability that a stripe can't be recovered. */
 const MAX_FAILURE_PROBABILITY = 5e-5;
 
-/** Returns the number of parities that a stripe of `datagrams` needs at this loss rate. */
-export function parityCount(datagrams: number, lostRate: number): number {
-  for (let count = 1; count < datagrams; count++) {
+/** Returns the number of parities that a stripe needs at this loss rate. */
+export function parityCount(datagramCount: number, lossRate: number): number {
+  for (let count = 1; count < datagramCount; count++) {
     // The probability that more than `count` datagrams are lost.
-    const all = datagrams + count;
-    let probability = (1 - lostRate) ** all;
+    const totalCount = datagramCount + count;
+    let probability = (1 - lossRate) ** totalCount;
     let failureProbability = 1 - probability;
-    for (let lost = 1; lost <= count; lost++) {
-      probability *= (all - lost + 1) / lost * lostRate / (1 - lostRate);
+    for (let lostCount = 1; lostCount <= count; lostCount++) {
+      probability *= (totalCount - lostCount + 1) / lostCount * lossRate / (1 - lossRate);
       failureProbability -= probability;
     }
     if (failureProbability <= MAX_FAILURE_PROBABILITY) return count;
   }
-  return datagrams;
+  return datagramCount;
 }
 
 /**
@@ -149,96 +155,104 @@ export class FecSender {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
   /** Each receiver's reported loss rate, and when the report expires. */
-  readonly #lostRates: Float64Array;
-  readonly #until: Float64Array;
-  #isWanted = false;
+  readonly #lossRates: Float64Array;
+  readonly #reportExpiresAt: Float64Array;
+  #isFecNeeded = false;
 
   /**
    * The current stripe: its number, its datagrams so far, when it started, and when it has to end.
    */
-  #stripe = 0;
-  #datagrams = 0;
-  #since: Millis = 0;
-  #endAt: Millis = Infinity;
+  #stripeNumber = 0;
+  #stripeDatagramCount = 0;
+  #stripeStartedAt: Millis = 0;
+  #stripeEndsAt: Millis = Infinity;
 
   /** The unsent parities of the previous stripe, their spacing, and when the next is due. */
   #unsentParities = 0;
-  #gapMs: Millis = 0;
-  #dueAt: Millis = Infinity;
+  #paritySpacingMs: Millis = 0;
+  #nextParityAt: Millis = Infinity;
 
-  constructor(self: ProcessId, size: number, outbox: FrameOutbox) {
+  constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox) {
     this.#outbox = outbox;
     this.#frame.kind = FrameKind.parity;
     this.#frame.from = self;
-    this.#lostRates = new Float64Array(size);
-    this.#until = new Float64Array(size).fill(-Infinity);
+    this.#lossRates = new Float64Array(groupSize);
+    this.#reportExpiresAt = new Float64Array(groupSize).fill(-Infinity);
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return Math.min(this.#endAt, this.#dueAt);
+    return Math.min(this.#stripeEndsAt, this.#nextParityAt);
   }
 
   /** Records q's loss report. */
-  receiveLossReport(q: ProcessId, lostRate: number, now: Millis): void {
-    this.#lostRates[q] = lostRate;
-    this.#until[q] = now + REPORT_TTL_MS;
-    this.#isWanted = true;
+  receiveLossReport(q: ProcessId, lossRate: number, now: Millis): void {
+    this.#lossRates[q] = lossRate;
+    this.#reportExpiresAt[q] = now + REPORT_TTL_MS;
+    this.#isFecNeeded = true;
   }
 
   /** Returns the loss rate that q last reported. */
   lostRate(q: ProcessId): number {
-    return this.#lostRates[q]!;
+    return this.#lossRates[q]!;
   }
 
   /**
    * Adds datagrams that are about to be sent to the current stripe. Returns the stripe's number, or
    * 0 if no receiver needs parities.
    */
-  addToStripe(datagrams: number, roundTripMs: Millis, now: Millis): number {
-    if (!this.#isWanted) return 0;
-    this.#isWanted = this.#until.some((until) => now < until);
-    if (!this.#isWanted) return 0;
-    if (this.#endAt === Infinity) {
-      this.#stripe++;
-      this.#datagrams = 0;
-      this.#since = now;
-      this.#endAt = now + Math.min(STRIPE_RTT_FRACTION * roundTripMs, MAX_STRIPE_MS);
+  addToStripe(datagramCount: number, roundTripMs: Millis, now: Millis): number {
+    if (!this.#isFecNeeded) return 0;
+    this.#isFecNeeded = this.#reportExpiresAt.some((expiresAt) => now < expiresAt);
+    if (!this.#isFecNeeded) return 0;
+    if (this.#stripeEndsAt === Infinity) {
+      this.#stripeNumber++;
+      this.#stripeDatagramCount = 0;
+      this.#stripeStartedAt = now;
+      this.#stripeEndsAt = now + Math.min(STRIPE_RTT_FRACTION * roundTripMs, MAX_STRIPE_MS);
     }
-    this.#datagrams += Math.ceil(datagrams);
-    if (this.#datagrams >= STRIPE_DATAGRAMS) this.#endAt = -Infinity;
-    return this.#stripe;
+    this.#stripeDatagramCount += Math.ceil(datagramCount);
+    if (this.#stripeDatagramCount >= STRIPE_DATAGRAMS) this.#stripeEndsAt = -Infinity;
+    return this.#stripeNumber;
   }
 
   /** Drops the current stripe without parities, because the stream saturates a path. */
   abandonStripe(): void {
-    this.#endAt = Infinity;
+    this.#stripeEndsAt = Infinity;
   }
 
   /** Sends the parities that are due. `clock` is the logical time that frames announce now. */
   tick(clock: number, now: Millis): void {
     this.#frame.clock = clock;
-    const receivers = [...this.#until.keys()].filter((q) => now < this.#until[q]!);
-    const isStripeOver = now >= this.#endAt;
+    const receivers = [...this.#reportExpiresAt.keys()].filter((q) =>
+      now < this.#reportExpiresAt[q]!
+    );
+    const isStripeOver = now >= this.#stripeEndsAt;
     // When a stripe ends, the previous stripe's remaining parities are sent first.
-    while (this.#unsentParities > 0 && (isStripeOver || now >= this.#dueAt)) this.#send(receivers);
-    if (isStripeOver) {
-      const lostRate = Math.max(0, ...receivers.map((q) => this.#lostRates[q]!));
-      this.#unsentParities = parityCount(Math.min(this.#datagrams, MAX_STRIPE_DATAGRAMS), lostRate);
-      this.#gapMs = Math.max(now - this.#since, MIN_STRIPE_MS) / this.#unsentParities;
-      this.#dueAt = now;
-      this.#endAt = Infinity;
-      this.#frame.stripe = this.#stripe;
-      this.#frame.parity = 0;
-      this.#send(receivers);
+    while (this.#unsentParities > 0 && (isStripeOver || now >= this.#nextParityAt)) {
+      this.#sendParity(receivers);
     }
-    if (this.#unsentParities === 0) this.#dueAt = Infinity;
+    if (isStripeOver) {
+      const lossRate = Math.max(0, ...receivers.map((q) => this.#lossRates[q]!));
+      this.#unsentParities = parityCount(
+        Math.min(this.#stripeDatagramCount, MAX_STRIPE_DATAGRAMS),
+        lossRate,
+      );
+      this.#paritySpacingMs = Math.max(now - this.#stripeStartedAt, MIN_STRIPE_MS) /
+        this.#unsentParities;
+      this.#nextParityAt = now;
+      this.#stripeEndsAt = Infinity;
+      this.#frame.stripe = this.#stripeNumber;
+      this.#frame.parity = 0;
+      this.#sendParity(receivers);
+    }
+    if (this.#unsentParities === 0) this.#nextParityAt = Infinity;
   }
 
-  #send(receivers: readonly ProcessId[]): void {
+  #sendParity(receivers: readonly ProcessId[]): void {
     for (const q of receivers) this.#outbox.send(q, this.#frame);
     this.#frame.parity++;
     this.#unsentParities--;
-    this.#dueAt += this.#gapMs;
+    this.#nextParityAt += this.#paritySpacingMs;
   }
 }

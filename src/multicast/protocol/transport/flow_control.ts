@@ -10,15 +10,12 @@ import { sum } from "../../../base/sum.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
 import { SEGMENT_OVERHEAD_BYTES } from "./datagram_packer.ts";
 
-/**
- * The delay is measured at this interval if enough bytes have arrived. A probe times out
- * eventually.
- */
+/** The delay is measured at this interval, if enough bytes have arrived since the last probe. */
 const PROBE_INTERVAL_MS: Millis = 25;
 const MIN_BYTES_PER_PROBE = 20_000;
 const PROBE_TIMEOUT_MS: Millis = 500;
 
-/** Large enough for the probe's text. */
+/** The probe's size, which is large enough for its text. */
 const PROBE_BYTES = 64;
 
 /** Scheduling causes short delays. Below this delay, no limit is advertised. */
@@ -49,7 +46,7 @@ export class ReceiveRateLimiter {
   /**
    * For each sender, the bytes since the latest measurement, and the average bytes per millisecond.
    */
-  readonly #bytes: Float64Array;
+  readonly #recentBytes: Float64Array;
   readonly #rates: Float64Array;
   #totalBytes = 0;
   #measuredAt: Millis = 0;
@@ -58,20 +55,20 @@ export class ReceiveRateLimiter {
   #advertisedAt: Millis = -Infinity;
 
   /** The limit for each sender, in bytes per millisecond; Infinity for no limit. */
-  #limit = Infinity;
+  #rateLimit = Infinity;
 
-  constructor(self: ProcessId, size: number, outbox: FrameOutbox) {
+  constructor(self: ProcessId, groupSize: number, outbox: FrameOutbox) {
     this.#outbox = outbox;
     this.#frame.from = this.#frame.probed = self;
-    this.#bytes = new Float64Array(size);
-    this.#rates = new Float64Array(size);
+    this.#recentBytes = new Float64Array(groupSize);
+    this.#rates = new Float64Array(groupSize);
   }
 
   /** Counts payloads received from q. */
   add(q: ProcessId, payloads: readonly Uint8Array[]): void {
     let bytes = 0;
     for (let i = 0; i < payloads.length; i++) bytes += payloads[i]!.length + SEGMENT_OVERHEAD_BYTES;
-    this.#bytes[q]! += bytes;
+    this.#recentBytes[q]! += bytes;
     this.#totalBytes += bytes;
   }
 
@@ -79,18 +76,18 @@ export class ReceiveRateLimiter {
   tick(now: Millis): void {
     const isProbeDue = this.#totalBytes >= MIN_BYTES_PER_PROBE &&
       now >= this.#measuredAt + PROBE_INTERVAL_MS;
-    const isWaiting = this.#probedAt !== null && now < this.#probedAt + PROBE_TIMEOUT_MS;
-    if (isProbeDue && !isWaiting) {
+    const isProbePending = this.#probedAt !== null && now < this.#probedAt + PROBE_TIMEOUT_MS;
+    if (isProbeDue && !isProbePending) {
       this.#probedAt = now;
       this.#frame.kind = FrameKind.size;
       this.#frame.probedBytes = PROBE_BYTES;
       this.#outbox.send(this.#frame.from, this.#frame);
     }
-    if (now > this.#measuredAt + RATE_LIMIT_TTL_MS) this.#limit = Infinity;
-    if (this.#limit === Infinity || now < this.#advertisedAt + ADVERTISE_INTERVAL_MS) return;
+    if (now > this.#measuredAt + RATE_LIMIT_TTL_MS) this.#rateLimit = Infinity;
+    if (this.#rateLimit === Infinity || now < this.#advertisedAt + ADVERTISE_INTERVAL_MS) return;
     this.#advertisedAt = now;
     this.#frame.kind = FrameKind.pace;
-    this.#frame.bytesPerSecond = Math.ceil(1000 * this.#limit);
+    this.#frame.bytesPerSecond = Math.ceil(1000 * this.#rateLimit);
     this.#outbox.multicast(this.#frame);
   }
 
@@ -99,27 +96,24 @@ export class ReceiveRateLimiter {
     if (this.#probedAt === null) return;
     this.#queueDelayMs += ((now - this.#probedAt) / 2 - this.#queueDelayMs) / SMOOTHING_SAMPLES;
     this.#probedAt = null;
-    const ms = now - this.#measuredAt;
-    const average = this.#averageRate(ms);
+    const elapsedMs = now - this.#measuredAt;
+    const averageRate = this.#updateAverageRate(elapsedMs);
     this.#measuredAt = now;
     this.#totalBytes = 0;
-    this.#bytes.fill(0);
+    this.#recentBytes.fill(0);
     // After a pause, the measured rates are too low.
-    const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && ms <= RATE_LIMIT_TTL_MS;
-    this.#limit = isBusy ? Math.max(MIN_RATE_LIMIT, LIMIT_FACTOR * average) : Infinity;
+    const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && elapsedMs <= RATE_LIMIT_TTL_MS;
+    this.#rateLimit = isBusy ? Math.max(MIN_RATE_LIMIT, LIMIT_FACTOR * averageRate) : Infinity;
   }
 
-  /**
-   * Updates the rates with the bytes of the last `ms` milliseconds, and returns the average
-   * sender's rate.
-   */
-  #averageRate(ms: Millis): number {
+  /** Updates the rates with the recently received bytes, and returns the average sender's rate. */
+  #updateAverageRate(elapsedMs: Millis): number {
     const rates = this.#rates;
     for (let q = 0; q < rates.length; q++) {
-      rates[q]! += (this.#bytes[q]! / Math.max(1, ms) - rates[q]!) / SMOOTHING_SAMPLES;
+      rates[q]! += (this.#recentBytes[q]! / Math.max(1, elapsedMs) - rates[q]!) / SMOOTHING_SAMPLES;
     }
-    const fastest = Math.max(...rates);
-    const senders = rates.filter((rate) => rate >= ACTIVE_SENDER_FRACTION * fastest);
-    return sum(senders) / senders.length;
+    const highestRate = Math.max(...rates);
+    const activeRates = rates.filter((rate) => rate >= ACTIVE_SENDER_FRACTION * highestRate);
+    return sum(activeRates) / activeRates.length;
   }
 }

@@ -42,46 +42,46 @@ interface Gap {
   nackAt: Millis;
   /** When the gap was last requested. */
   nackedAt: Millis;
-  /** Whether the next request is the second copy of the first one, rather than a retry. */
+  /** Whether the next request is a duplicate of the first one, rather than a retry. */
   isCopyDue: boolean;
 }
 
 /**
- * A gap is requested after a short delay, since its segments may only have been reordered, and
- * again if nothing arrives within a round trip.
+ * Reorders one sender's segments. A gap is requested after a short delay, since its segments may
+ * only have been reordered, and again if nothing arrives within a round trip.
  */
 export class IncomingStream {
   readonly #reorderLimit: number;
   readonly #maxGaps: number;
   readonly #consumer: SegmentConsumer;
   readonly #roundTrip: RttEstimator;
-  readonly #nacksTwice: boolean;
+  readonly #duplicatesNacks: boolean;
   /** Segments that arrived out of order. */
   readonly #reorderBuffer: SegmentBuffer;
-  #received = 0;
+  #lastInOrderSeq = 0;
   /** The highest segment known to exist. Every segment up to it has arrived or is in a gap. */
-  #highest = 0;
+  #highestSeq = 0;
   /** In sequence order. */
   #gaps: Gap[] = [];
   /** Whether the consumer had no room for the next segment, so that segments have been dropped. */
-  #isFull = false;
+  #isConsumerFull = false;
   /** Whether more buffered segments are ready than one turn hands over. */
   #hasBacklog = false;
   /** The number of repeated requests since a new segment arrived. */
   #nackRetries = 0;
 
-  /** @param nacksTwice Whether a gap's first request is sent twice when that is worthwhile. */
+  /** @param duplicatesNacks Whether a gap's first request is sent twice when that is worthwhile. */
   constructor(
     { reorderLimit, gapLimit }: GroupLimits,
     roundTrip: RttEstimator,
     consumer: SegmentConsumer,
-    nacksTwice = false,
+    duplicatesNacks = false,
   ) {
     this.#reorderLimit = reorderLimit;
     this.#maxGaps = gapLimit;
     this.#roundTrip = roundTrip;
     this.#consumer = consumer;
-    this.#nacksTwice = nacksTwice;
+    this.#duplicatesNacks = duplicatesNacks;
     this.#reorderBuffer = new SegmentBuffer(reorderLimit);
   }
 
@@ -90,30 +90,30 @@ export class IncomingStream {
    * acknowledgement.
    */
   receive(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): boolean {
-    if (seq <= this.#received) return false;
-    if (seq > this.#highest) {
+    if (seq <= this.#lastInOrderSeq) return false;
+    if (seq > this.#highestSeq) {
       this.noteExists(seq - 1, now);
-      this.#highest = seq;
+      this.#highestSeq = seq;
     } else this.#classifyLateArrival(seq, now);
-    if (seq > this.#received + 1) {
+    if (seq > this.#lastInOrderSeq + 1) {
       this.#buffer(seq, time, kind, payload, now);
     } else if (this.#hasRoom()) {
       this.#reorderBuffer.drop(seq); // It may have been buffered while the consumer was full.
-      this.#take(seq, time, kind, payload);
+      this.#handOver(seq, time, kind, payload);
       this.#drainBuffer();
     }
     return true;
   }
 
   isMissing(seq: number): boolean {
-    return seq > this.#received && !this.#reorderBuffer.has(seq);
+    return seq > this.#lastInOrderSeq && !this.#reorderBuffer.has(seq);
   }
 
   /** Records that the segments up to `seq` exist. */
   noteExists(seq: number, now: Millis): void {
-    if (seq <= this.#highest) return;
-    this.#addGap(this.#highest + 1, seq, now, now + this.#roundTrip.reorderingMs);
-    this.#highest = seq;
+    if (seq <= this.#highestSeq) return;
+    this.#addGap(this.#highestSeq + 1, seq, now, now + this.#roundTrip.reorderingMs);
+    this.#highestSeq = seq;
   }
 
   /**
@@ -125,14 +125,14 @@ export class IncomingStream {
       this.#drainBuffer();
       return true;
     }
-    if (!this.#isFull || !this.#consumer.hasRoom()) return false;
-    this.#isFull = false;
+    if (!this.#isConsumerFull || !this.#consumer.hasRoom()) return false;
+    this.#isConsumerFull = false;
     this.#nackRetries = 0;
     BUFFER_COVERAGE.resumed.hit();
     this.#drainBuffer();
     this.#gaps = [];
-    const last = this.#highest;
-    this.#highest = this.#received;
+    const last = this.#highestSeq;
+    this.#highestSeq = this.#lastInOrderSeq;
     this.noteExists(last, now);
     return true;
   }
@@ -142,70 +142,77 @@ export class IncomingStream {
     if (this.#hasBacklog) return -Infinity;
     let deadline = Infinity;
     for (const { last, nackAt } of this.#gaps) {
-      if (last > this.#received && nackAt < deadline) deadline = nackAt;
+      if (last > this.#lastInOrderSeq && nackAt < deadline) deadline = nackAt;
     }
     return deadline;
   }
 
   /**
-   * Appends the ranges to request now to `missing`, as pairs of first and last. Returns how many of
+   * Appends the ranges to request now to `ranges`, as pairs of first and last. Returns how many of
    * them are requested for the first time.
    */
-  collectNacks(now: Millis, missing: number[]): number {
-    let firstRequests = 0;
+  collectNacks(now: Millis, ranges: number[]): number {
+    let firstRequestCount = 0;
     const maxLength = 2 * this.#maxGaps;
-    const kept: Gap[] = [];
+    const remainingGaps: Gap[] = [];
     let isRepeated = false;
     for (const gap of this.#gaps) {
-      if (gap.last <= this.#received) continue;
-      kept.push(gap);
-      if (now < gap.nackAt || missing.length >= maxLength) continue;
-      const before = missing.length;
-      const next = this.#appendMissing(gap, missing, maxLength);
-      if (next <= gap.last && missing.length >= maxLength) {
+      if (gap.last <= this.#lastInOrderSeq) continue;
+      remainingGaps.push(gap);
+      if (now < gap.nackAt || ranges.length >= maxLength) continue;
+      const lengthBefore = ranges.length;
+      const nextSeq = this.#appendMissing(gap, ranges, maxLength);
+      if (nextSeq <= gap.last && ranges.length >= maxLength) {
         // The rest is left for the next request.
-        kept.push({ ...gap, first: next });
-        gap.last = next - 1;
-      } else if (next > gap.last && missing.length === before) {
-        kept.pop(); // The gap has been filled.
+        remainingGaps.push({ ...gap, first: nextSeq });
+        gap.last = nextSeq - 1;
+      } else if (nextSeq > gap.last && ranges.length === lengthBefore) {
+        remainingGaps.pop(); // The gap has been filled.
         continue;
       }
-      const isFirst = gap.nackedAt === -Infinity;
-      if (isFirst) {
-        firstRequests += (missing.length - before) / 2;
+      const isFirstRequest = gap.nackedAt === -Infinity;
+      if (isFirstRequest) {
+        firstRequestCount += (ranges.length - lengthBefore) / 2;
         TRANSPORT_COVERAGE.nackSent.hit();
       } else if (!gap.isCopyDue) isRepeated = true;
       if (!gap.isCopyDue) gap.nackedAt = now;
-      gap.isCopyDue = isFirst && this.#nacksTwice &&
-        isWorthSecondCopy(this.#highest - gap.last, this.#roundTrip);
+      gap.isCopyDue = isFirstRequest && this.#duplicatesNacks &&
+        isWorthSecondCopy(this.#highestSeq - gap.last, this.#roundTrip);
       const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#nackRetries + 1 : 0);
       gap.nackAt = now + (gap.isCopyDue ? SECOND_COPY_DELAY_MS : timeoutMs);
     }
-    this.#gaps = kept;
-    if (missing.length >= maxLength) TRANSPORT_COVERAGE.gapsLeftOver.hit();
-    if (!isRepeated) return firstRequests;
+    this.#gaps = remainingGaps;
+    if (ranges.length >= maxLength) TRANSPORT_COVERAGE.gapsLeftOver.hit();
+    if (!isRepeated) return firstRequestCount;
     TRANSPORT_COVERAGE.nackRepeated.hit();
     this.#nackRetries++;
-    return firstRequests;
+    return firstRequestCount;
   }
 
   /** Appends a gap's missing ranges, and returns the first segment that wasn't examined. */
-  #appendMissing({ first, last }: Gap, missing: number[], maxLength: number): number {
+  #appendMissing({ first, last }: Gap, ranges: number[], maxLength: number): number {
     // Segments that are too far ahead would be dropped on arrival.
-    const end = Math.min(last, this.#received + this.#reorderLimit);
-    let seq = Math.max(first, this.#received + 1);
-    for (; seq <= end && missing.length < maxLength; seq++) {
+    const end = Math.min(last, this.#lastInOrderSeq + this.#reorderLimit);
+    let seq = Math.max(first, this.#lastInOrderSeq + 1);
+    for (; seq <= end && ranges.length < maxLength; seq++) {
       if (this.#reorderBuffer.has(seq)) continue;
       const start = seq;
       while (seq < end && !this.#reorderBuffer.has(seq + 1)) seq++;
-      missing.push(start, seq);
+      ranges.push(start, seq);
     }
     return seq;
   }
 
-  #addGap(first: number, last: number, since: Millis, nackAt: Millis): void {
-    while (this.#gaps.length > 0 && this.#gaps[0]!.last <= this.#received) this.#gaps.shift();
-    this.#gaps.push({ first, last, since, nackAt, nackedAt: -Infinity, isCopyDue: false });
+  #addGap(first: number, last: number, detectedAt: Millis, nackAt: Millis): void {
+    while (this.#gaps.length > 0 && this.#gaps[0]!.last <= this.#lastInOrderSeq) this.#gaps.shift();
+    this.#gaps.push({
+      first,
+      last,
+      since: detectedAt,
+      nackAt,
+      nackedAt: -Infinity,
+      isCopyDue: false,
+    });
   }
 
   /**
@@ -222,9 +229,9 @@ export class IncomingStream {
   }
 
   #buffer(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {
-    if (seq > this.#received + this.#reorderLimit) {
+    if (seq > this.#lastInOrderSeq + this.#reorderLimit) {
       BUFFER_COVERAGE.beyondAhead.hit();
-      // It will be requested once it fits into the buffer.
+      // The dropped segment will be requested once it fits into the buffer.
       const gap = this.#gaps.at(-1);
       if (gap?.last === seq - 1) gap.last = seq;
       else if (gap === undefined || gap.last < seq) {
@@ -233,34 +240,34 @@ export class IncomingStream {
       return;
     }
     if (!this.#reorderBuffer.has(seq)) this.#nackRetries = 0;
-    this.#reorderBuffer.put(this.#received + 1, seq, time, kind, payload);
+    this.#reorderBuffer.put(this.#lastInOrderSeq + 1, seq, time, kind, payload);
   }
 
   /** Hands over the buffered segments that are now in sequence. */
   #drainBuffer(): void {
     const reorderBuffer = this.#reorderBuffer;
-    const end = this.#received + MAX_SEGMENTS_PER_TURN;
+    const end = this.#lastInOrderSeq + MAX_SEGMENTS_PER_TURN;
     this.#hasBacklog = false;
-    for (let seq = this.#received + 1; reorderBuffer.has(seq) && this.#hasRoom(); seq++) {
+    for (let seq = this.#lastInOrderSeq + 1; reorderBuffer.has(seq) && this.#hasRoom(); seq++) {
       if (seq > end) {
         this.#hasBacklog = true;
         return;
       }
       const payload = reorderBuffer.payloadAt(seq);
       reorderBuffer.drop(seq);
-      this.#take(seq, reorderBuffer.timeAt(seq), reorderBuffer.kindAt(seq), payload);
+      this.#handOver(seq, reorderBuffer.timeAt(seq), reorderBuffer.kindAt(seq), payload);
     }
   }
 
-  #take(seq: number, time: number, kind: number, payload: Uint8Array): void {
-    this.#received = seq;
+  #handOver(seq: number, time: number, kind: number, payload: Uint8Array): void {
+    this.#lastInOrderSeq = seq;
     this.#nackRetries = 0;
     this.#consumer.take(seq, time, kind, payload);
   }
 
   #hasRoom(): boolean {
     if (this.#consumer.hasRoom()) return true;
-    this.#isFull = true;
+    this.#isConsumerFull = true;
     BUFFER_COVERAGE.noRoom.hit();
     return false;
   }

@@ -6,18 +6,19 @@ import { RecentRepairs } from "./recent_repairs.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 
 /** A first round-trip sample above this is measured again. */
-const SLOW_MS: Millis = 1000;
+const SLOW_FIRST_SAMPLE_MS: Millis = 1000;
 
 /** The number of hellos in a handshake. */
-const FIRST_SAMPLES = 4;
+const HANDSHAKE_SAMPLES = 4;
 
 /**
- * Each unsuccessful attempt doubles the delay before the next, so a member that replies but can't
- * help isn't asked again as fast as it replies.
+ * The timers and counters of the link to one member. Each unsuccessful attempt doubles the delay
+ * before the next, so a member that replies without the needed data isn't asked again as fast as it
+ * replies.
  */
 export class MemberLink {
   readonly roundTrip: RttEstimator;
-  /** The member's own segments. */
+  /** The stream of segments from the member. */
   readonly incoming: IncomingStream;
 
   /** Whether the member has requested an acknowledgement. */
@@ -32,8 +33,8 @@ export class MemberLink {
   /** When to send the next batch of requested segments. */
   repairAt: Millis = Infinity;
   /**
-   * The last segment retransmitted to the member and when, and the bytes retransmitted since it
-   * last caught up.
+   * The last segment retransmitted to the member, when it was sent, and the bytes retransmitted
+   * since the member last caught up.
    */
   repaired = 0;
   repairedAt: Millis = -Infinity;
@@ -90,28 +91,28 @@ export class MemberLink {
    * Records a round-trip time measured by a hello, unless a later hello has already been answered.
    * Delayed hellos and their replies can be reordered.
    */
-  sample(ms: Millis, now: Millis): void {
-    if (now - ms < this.helloAt) return;
-    this.helloAt = now - ms;
+  sample(roundTripMs: Millis, now: Millis): void {
+    if (now - roundTripMs < this.helloAt) return;
+    this.helloAt = now - roundTripMs;
     const { roundTrip } = this;
     const { isMeasured } = roundTrip;
-    const isSlow = ms > (isMeasured ? roundTrip.timeoutMs() : SLOW_MS);
+    const isSlow = roundTripMs > (isMeasured ? roundTrip.timeoutMs() : SLOW_FIRST_SAMPLE_MS);
     // A process may have been paused. Only a new hello shows whether the path is that slow; those
     // already in flight don't.
     const isUnconfirmed = isSlow && this.helloAt < this.slowSampleAt;
     this.needsRemeasuring = isUnconfirmed && this.slowSampleAt === Infinity;
     this.slowSampleAt = isUnconfirmed ? Math.min(this.slowSampleAt, now) : Infinity;
     if (isUnconfirmed && isMeasured) return;
-    // The estimator expects one sample per round trip, but the first few samples are all used.
-    if (this.#sampleCount >= FIRST_SAMPLES && this.helloAt < this.#sampledAt) return;
+    // The estimator expects one sample per round trip, but the handshake's samples are all used.
+    if (this.#sampleCount >= HANDSHAKE_SAMPLES && this.helloAt < this.#sampledAt) return;
     this.#sampleCount++;
     this.#sampledAt = now;
-    roundTrip.sample(ms);
+    roundTrip.sample(roundTripMs);
   }
 
-  /** Records the retransmission of `count` segments, up to number `last`. */
-  noteRepair(last: number, count: number, bytes: number, now: Millis): void {
-    this.repaired = last;
+  /** Records the retransmission of `count` segments, up to `lastSeq`. */
+  noteRepair(lastSeq: number, count: number, bytes: number, now: Millis): void {
+    this.repaired = lastSeq;
     this.repairedAt = now;
     this.repairedBytes += bytes;
     this.repairCount += count;

@@ -32,23 +32,23 @@ class SentBytes {
   }
 
   #grow(first: number, seq: number): void {
-    const before = this.#totals;
-    this.#totals = new Float64Array(2 * before.length);
+    const previous = this.#totals;
+    this.#totals = new Float64Array(2 * previous.length);
     for (let s = first; s < seq; s++) {
-      this.#totals[s & (this.#totals.length - 1)] = before[s & (before.length - 1)]!;
+      this.#totals[s & (this.#totals.length - 1)] = previous[s & (previous.length - 1)]!;
     }
   }
 }
 
 /** The maximum number of segments that are unsent or unacknowledged. */
-const MAX_QUEUED = 2 ** 20;
+const MAX_QUEUED_SEGMENTS = 2 ** 20;
 
 /** The bounds of one batch of retransmissions to a member. */
 const MAX_REPAIR_BYTES = 48 * 1024;
 const MIN_REPAIR_BYTES = 1024;
 
 /** The assumed number of lossy paths whose retransmissions compete with new data. */
-const LOSSY_PATHS = 2;
+const ASSUMED_LOSSY_PATHS = 2;
 
 /** Roughly the base datagram size. */
 const BASE_DATAGRAM_BYTES = 1200;
@@ -84,36 +84,36 @@ const MIN_OPEN_BYTES = 15_000;
  */
 const MIN_SHARE_BYTES = 4 * 1024;
 
-/** Invariant: `stable <= transmitted <= queued`. */
+/** Invariant: `stableSeq <= lastSentSeq <= #lastQueuedSeq`. */
 export class OutgoingStream {
   readonly #reorderLimit: number;
-  /** The segments from `stable + 1` to `queued`. */
-  readonly #segments = new SegmentBuffer(MAX_QUEUED);
-  readonly #sent = new SentBytes();
+  /** The segments from `stableSeq + 1` to `#lastQueuedSeq`. */
+  readonly #segments = new SegmentBuffer(MAX_QUEUED_SEGMENTS);
+  readonly #sentBytes = new SentBytes();
   readonly #fragmentBytes: number;
   readonly #isLocal: boolean;
   /** The datagram boundaries of the queued segments, and of the segments being sent. */
   readonly #queuedPacker: DatagramPacker;
   readonly #sendingPacker: DatagramPacker;
   readonly #pacer: Pacer;
-  /** The congestion windows, by process number. */
-  readonly #paths: readonly CongestionWindow[];
-  readonly #others: readonly CongestionWindow[];
-  #queued = 0;
+  /** The congestion windows by process number, and the same without this process's own. */
+  readonly #windows: readonly CongestionWindow[];
+  readonly #peerWindows: readonly CongestionWindow[];
+  #lastQueuedSeq = 0;
   #queuedBytes = 0;
-  #transmitted = 0;
-  #stable = 0;
+  #lastSentSeq = 0;
+  #stableSeq = 0;
   #startedAt: Millis = Infinity;
 
   /** The bytes that may be sent before a window is full, and the window that fills first. */
-  #roomBytes = Infinity;
-  #tightest: CongestionWindow | null = null;
+  #openBytes = Infinity;
+  #tightestWindow: CongestionWindow | null = null;
   /** The pacing rate of the slowest path, in bytes per millisecond. */
-  #rate = Infinity;
+  #pacingRate = Infinity;
 
   constructor(
     self: ProcessId,
-    size: number,
+    groupSize: number,
     { reorderLimit, sharedBufferBytes }: GroupLimits,
     fragmentBytes: number,
     isLocal: boolean,
@@ -126,29 +126,32 @@ export class OutgoingStream {
     // The kernel's receive buffer is small, can't be resized from here, and drops datagrams when it
     // is full. All senders share one half; the other half is for the kernel's overhead and
     // acknowledgements.
-    const halfBytes = Math.max(1, sharedBufferBytes / 2);
-    const shareBytes = Math.max(
-      Math.min(MIN_SHARE_BYTES, halfBytes),
-      halfBytes / Math.max(1, size - 1),
+    const halfBufferBytes = Math.max(1, sharedBufferBytes / 2);
+    const bufferShareBytes = Math.max(
+      Math.min(MIN_SHARE_BYTES, halfBufferBytes),
+      halfBufferBytes / Math.max(1, groupSize - 1),
     );
-    this.#pacer = new Pacer(shareBytes * BURST_FRACTION);
-    this.#paths = Array.from({ length: size }, () => new CongestionWindow(shareBytes, !isLocal));
-    this.#others = this.#paths.filter((_, q) => q !== self);
+    this.#pacer = new Pacer(bufferShareBytes * BURST_FRACTION);
+    this.#windows = Array.from(
+      { length: groupSize },
+      () => new CongestionWindow(bufferShareBytes, !isLocal),
+    );
+    this.#peerWindows = this.#windows.filter((_, q) => q !== self);
     this.#updateLimits();
   }
 
   /** The last segment sent at least once. */
   get transmitted(): number {
-    return this.#transmitted;
+    return this.#lastSentSeq;
   }
 
   /** The last segment that all members have. */
   get stable(): number {
-    return this.#stable;
+    return this.#stableSeq;
   }
 
   get hasUnsent(): boolean {
-    return this.#transmitted < this.#queued;
+    return this.#lastSentSeq < this.#lastQueuedSeq;
   }
 
   /**
@@ -161,58 +164,61 @@ export class OutgoingStream {
 
   /** Whether another segment would be sent soon, rather than sit in the queue. */
   get writable(): boolean {
-    const roomBytes = Math.max(this.#roomBytes, this.#minOpenBytes);
-    return this.#queuedBytes < Math.min(roomBytes, 2 * this.#pacer.quantumBytes) &&
-      this.#queued - this.#stable < this.#reorderLimit && this.#queued < MAX_SEQ;
+    const openBytes = Math.max(this.#openBytes, this.#minOpenBytes);
+    return this.#queuedBytes < Math.min(openBytes, 2 * this.#pacer.quantumBytes) &&
+      this.#lastQueuedSeq - this.#stableSeq < this.#reorderLimit && this.#lastQueuedSeq < MAX_SEQ;
   }
 
   /** Whether sending more requires acknowledgements. */
   get isBlocked(): boolean {
-    return this.#queuedBytes >= this.#roomBytes ||
-      this.#queued - this.#stable >= this.#reorderLimit;
+    return this.#queuedBytes >= this.#openBytes ||
+      this.#lastQueuedSeq - this.#stableSeq >= this.#reorderLimit;
   }
 
   get saturatesPath(): boolean {
-    return this.#others.some((path) => path.isSaturated);
+    return this.#peerWindows.some((window) => window.isSaturated);
   }
 
   /** Whether more than half of a window is in use. */
   get isNearlyFull(): boolean {
-    return this.#roomBytes < (this.#tightest?.bytes ?? 0) / 2 ||
-      this.#transmitted - this.#stable > this.#reorderLimit / 2;
+    return this.#openBytes < (this.#tightestWindow?.bytes ?? 0) / 2 ||
+      this.#lastSentSeq - this.#stableSeq > this.#reorderLimit / 2;
   }
 
   /** The number of segments that can be queued, regardless of the windows. */
   get room(): number {
-    return Math.min(MAX_QUEUED - (this.#queued - this.#stable), MAX_SEQ - this.#queued);
+    return Math.min(
+      MAX_QUEUED_SEGMENTS - (this.#lastQueuedSeq - this.#stableSeq),
+      MAX_SEQ - this.#lastQueuedSeq,
+    );
   }
 
   /**
    * Returns whether to measure the path to q now, and if so records the start of the measurement.
    */
   startSample(q: ProcessId, now: Millis): boolean {
-    return this.#paths[q]!.startSample(this.#sent.total, now);
+    return this.#windows[q]!.startSample(this.#sentBytes.total, now);
   }
 
   /** Records a round-trip time to q, and its one-way part. */
-  sample(q: ProcessId, ms: Millis, oneWayMs: Millis, now: Millis): void {
-    this.#paths[q]!.sample(ms, oneWayMs, this.#sent.total, now);
+  sample(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
+    this.#windows[q]!.sample(roundTripMs, oneWayMs, this.#sentBytes.total, now);
     this.#updateLimits();
   }
 
   /** Applies q's advertised rate limit, in bytes per millisecond. */
   applyRateLimit(q: ProcessId, rate: number, now: Millis): void {
-    this.#paths[q]!.applyRateLimit(rate, now);
+    this.#windows[q]!.applyRateLimit(rate, now);
     this.#updateLimits();
   }
 
   /** Returns the average throughput to q since the first segment was sent. */
   bytesPerSecond(q: ProcessId, now: Millis): number {
-    return 1000 * this.#paths[q]!.arrivedBytes / Math.max(1, now - this.#startedAt);
+    return 1000 * this.#windows[q]!.arrivedBytes / Math.max(1, now - this.#startedAt);
   }
 
   windowTo(q: ProcessId): CongestionWindow {
-    return this.#paths[q]!;
+    return this.#windows[q]!;
   }
 
   /** Sets how much larger than the base size a datagram may be. */
@@ -235,46 +241,44 @@ export class OutgoingStream {
    * @throws {RangeError} The queue is full.
    */
   push(time: number, kind: number, payload: Uint8Array): number {
-    const seq = this.#queued + 1;
+    const seq = this.#lastQueuedSeq + 1;
     if (!this.hasUnsent) this.#queuedPacker.startDatagram();
     this.#queuedPacker.add(payload.length);
-    this.#segments.put(this.#stable + 1, seq, time, kind, payload);
-    this.#queued = seq;
+    this.#segments.put(this.#stableSeq + 1, seq, time, kind, payload);
+    this.#lastQueuedSeq = seq;
     this.#queuedBytes += payload.length + SEGMENT_OVERHEAD_BYTES;
     return seq;
   }
 
-  /**
-   * Marks as transmitted the queued segments that may be sent now, and returns how many they are.
-   */
+  /** Marks as sent the queued segments that may be sent now, and returns their number. */
   takeSendable(now: Millis): number {
     if (!this.hasUnsent) return 0;
     if (!this.#isOpen) {
       this.#markBottlenecks();
       return 0;
     }
-    if (this.#transmitted === 0) this.#startedAt = now;
-    const before = this.#transmitted;
-    let allowed = this.#pacer.allow(this.#rate, this.#queuedBytes, now);
+    if (this.#lastSentSeq === 0) this.#startedAt = now;
+    const previous = this.#lastSentSeq;
+    let allowedBytes = this.#pacer.allow(this.#pacingRate, this.#queuedBytes, now);
     const packsDatagrams = this.#packsDatagrams;
     this.#sendingPacker.startDatagram();
     while (this.hasUnsent) {
-      const payloadBytes = this.#segments.payloadAt(this.#transmitted + 1).length;
-      const isDue = allowed > 0 && this.#roomBytes > 0;
+      const payloadBytes = this.#segments.payloadAt(this.#lastSentSeq + 1).length;
+      const isDue = allowedBytes > 0 && this.#openBytes > 0;
       if (!isDue && !(packsDatagrams && this.#sendingPacker.fits(payloadBytes))) break;
       this.#sendingPacker.add(payloadBytes);
-      const seq = ++this.#transmitted;
+      const seq = ++this.#lastSentSeq;
       const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
-      this.#sent.add(this.#stable, seq, bytes);
+      this.#sentBytes.add(this.#stableSeq, seq, bytes);
       this.#pacer.spend(bytes);
       this.#queuedBytes -= bytes;
-      this.#roomBytes -= bytes;
-      allowed -= bytes;
+      this.#openBytes -= bytes;
+      allowedBytes -= bytes;
     }
     const hasBacklog = this.hasUnsent && !this.#pacer.isCoalescing;
-    if (this.#roomBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
-    this.#pacer.isBusy = hasBacklog || this.#roomBytes <= 0;
-    return this.#transmitted - before;
+    if (this.#openBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
+    this.#pacer.isBusy = hasBacklog || this.#openBytes <= 0;
+    return this.#lastSentSeq - previous;
   }
 
   /**
@@ -286,39 +290,39 @@ export class OutgoingStream {
   }
 
   /**
-   * Charges the pacer for a retransmission to one member. Returns how long it takes on the slowest
-   * path.
+   * Charges the pacer for a retransmission to one member. Returns how long the retransmission takes
+   * on the slowest path.
    */
   chargeRepair(bytes: number): Millis {
-    // A retransmission uses only one path, and in a large group the others mostly use different
-    // ones.
-    this.#pacer.spend(bytes * Math.min(1, LOSSY_PATHS / this.#others.length));
-    return bytes / this.#rate;
+    // Charge only a fraction in a large group: a retransmission uses one path, and retransmissions
+    // to other members mostly use different ones.
+    this.#pacer.spend(bytes * Math.min(1, ASSUMED_LOSSY_PATHS / this.#peerWindows.length));
+    return bytes / this.#pacingRate;
   }
 
   /** Records that q has lost these segments. `datagramBytes` is 0 for the base size. */
   onLoss(q: ProcessId, first: number, last: number, datagramBytes: number): void {
-    const bytes = this.#sent.upTo(last) - this.#sent.upTo(first - 1);
-    this.#paths[q]!.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
+    const bytes = this.#sentBytes.upTo(last) - this.#sentBytes.upTo(first - 1);
+    this.#windows[q]!.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
   }
 
   /** Records that every segment up to `seq` has either reached q or been lost. */
   onAckedOrLost(q: ProcessId, seq: number, now: Millis): void {
-    this.#paths[q]!.onAckedOrLost(this.#sent.upTo(seq), this.#sent.total, now);
+    this.#windows[q]!.onAckedOrLost(this.#sentBytes.upTo(seq), this.#sentBytes.total, now);
     this.#updateLimits();
   }
 
   /** Records that every segment up to `seq` has reached q. */
   onAcked(q: ProcessId, seq: number, now: Millis): void {
-    this.#paths[q]!.onAcked(this.#sent.upTo(seq), this.#sent.total, now);
+    this.#windows[q]!.onAcked(this.#sentBytes.upTo(seq), this.#sentBytes.total, now);
     this.#updateLimits();
   }
 
-  /** Discards the segments up to `stable`, which all members have. */
-  release(stable: number): void {
+  /** Discards the segments up to `stableSeq`, which all members have. */
+  release(stableSeq: number): void {
     // In a group of one, even unsent segments are stable.
-    const end = Math.min(stable, this.#transmitted);
-    while (this.#stable < end) this.#segments.drop(++this.#stable);
+    const end = Math.min(stableSeq, this.#lastSentSeq);
+    while (this.#stableSeq < end) this.#segments.drop(++this.#stableSeq);
   }
 
   /**
@@ -342,56 +346,56 @@ export class OutgoingStream {
    */
   announcedClock(clock: number): number {
     if (!this.hasUnsent) return clock;
-    return Math.max(0, this.#segments.timeAt(this.#transmitted + 1) - 1);
+    return Math.max(0, this.#segments.timeAt(this.#lastSentSeq + 1) - 1);
   }
 
   /** Whether the windows allow sending. */
   get #isOpen(): boolean {
-    return this.#roomBytes > 0 &&
-      this.#roomBytes >= Math.min(this.#queuedBytes, this.#minOpenBytes);
+    return this.#openBytes > 0 &&
+      this.#openBytes >= Math.min(this.#queuedBytes, this.#minOpenBytes);
   }
 
   get #packsDatagrams(): boolean {
     return !this.#isLocal &&
-      this.#sendingPacker.capacity < PACKING_FRACTION * (this.#tightest?.bytes ?? 0);
+      this.#sendingPacker.capacity < PACKING_FRACTION * (this.#tightestWindow?.bytes ?? 0);
   }
 
   get #minOpenBytes(): number {
-    const isPaced = this.#rate < Infinity;
+    const isPaced = this.#pacingRate < Infinity;
     return this.#isLocal || isPaced
       ? 0
-      : Math.min(MIN_OPEN_BYTES, MIN_OPEN_FRACTION * (this.#tightest?.bytes ?? 0));
+      : Math.min(MIN_OPEN_BYTES, MIN_OPEN_FRACTION * (this.#tightestWindow?.bytes ?? 0));
   }
 
-  /** Notifies the paths that limit the stream, or nearly do. */
+  /** Marks the windows whose paths limit the stream, or nearly do. */
   #markBottlenecks(): void {
-    for (const path of this.#others) {
-      const roomBytes = path.bytes - (this.#sent.total - path.arrivedBytes);
-      if (roomBytes <= this.#queuedBytes) path.markLimiting(true);
-      else if (roomBytes < path.bytes / 4 || path.rate < BOTTLENECK_FACTOR * this.#rate) {
-        path.markLimiting(false);
+    for (const window of this.#peerWindows) {
+      const openBytes = window.bytes - (this.#sentBytes.total - window.arrivedBytes);
+      if (openBytes <= this.#queuedBytes) window.markLimiting(true);
+      else if (openBytes < window.bytes / 4 || window.rate < BOTTLENECK_FACTOR * this.#pacingRate) {
+        window.markLimiting(false);
       }
     }
   }
 
   /** Recomputes the limits that the slowest paths impose. */
   #updateLimits(): void {
-    this.#roomBytes = this.#rate = Infinity;
-    let shortestMs = Infinity;
+    this.#openBytes = this.#pacingRate = Infinity;
+    let minRoundTripMs = Infinity;
     let inFlightBytes = 0;
-    for (const path of this.#others) {
-      inFlightBytes = Math.max(inFlightBytes, this.#sent.total - path.arrivedBytes);
-      const roomBytes = path.bytes - (this.#sent.total - path.arrivedBytes);
-      if (roomBytes < this.#roomBytes) {
-        this.#roomBytes = roomBytes;
-        this.#tightest = path;
+    for (const window of this.#peerWindows) {
+      inFlightBytes = Math.max(inFlightBytes, this.#sentBytes.total - window.arrivedBytes);
+      const openBytes = window.bytes - (this.#sentBytes.total - window.arrivedBytes);
+      if (openBytes < this.#openBytes) {
+        this.#openBytes = openBytes;
+        this.#tightestWindow = window;
       }
-      shortestMs = Math.min(shortestMs, path.shortestMs);
-      const { rate } = path;
-      if (rate < this.#rate) this.#rate = rate;
+      minRoundTripMs = Math.min(minRoundTripMs, window.shortestMs);
+      const { rate } = window;
+      if (rate < this.#pacingRate) this.#pacingRate = rate;
     }
     this.#pacer.coalesceMs = inFlightBytes < COALESCE_ABOVE_BYTES
       ? 0
-      : Math.min(COALESCE_RTT_FRACTION * shortestMs, MAX_COALESCE_MS);
+      : Math.min(COALESCE_RTT_FRACTION * minRoundTripMs, MAX_COALESCE_MS);
   }
 }

@@ -21,7 +21,7 @@ const MAX_CATCH_UP_MS: Millis = 6;
 export class Pacer {
   readonly #burstBytes: number;
   #rate = Infinity;
-  #credit = 0;
+  #creditBytes = 0;
   #refilledAt: Millis = -Infinity;
 
   /** Whether the sender had a backlog. Only an idle sender may send a burst. */
@@ -49,18 +49,23 @@ export class Pacer {
   allow(rate: number, waitingBytes: number, now: Millis): number {
     this.#rate = rate;
     if (rate === Infinity) return Infinity;
-    const maxCredit = Math.max(this.isBusy ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
-    this.#credit = Math.min(this.#credit + (now - this.#refilledAt) * rate, maxCredit);
+    const maxCreditBytes = Math.max(this.isBusy ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
+    this.#creditBytes = Math.min(
+      this.#creditBytes + (now - this.#refilledAt) * rate,
+      maxCreditBytes,
+    );
     this.#refilledAt = now;
     this.isCoalescing = now < this.#sentAt + this.coalesceMs && waitingBytes < FULL_DATAGRAM_BYTES;
     if (this.isCoalescing) return 0;
-    // One byte of slack, because the clock may be too coarse to add it.
-    return this.#credit + 1 >= this.#nextQuantum(waitingBytes) ? this.#credit + 1 : 0;
+    // Allow one byte of slack, because the clock may be too coarse to ever credit the last byte.
+    return this.#creditBytes + 1 >= this.#nextQuantumBytes(waitingBytes)
+      ? this.#creditBytes + 1
+      : 0;
   }
 
   spend(bytes: number): void {
     if (this.#rate === Infinity) return;
-    this.#credit -= bytes;
+    this.#creditBytes -= bytes;
     this.#sentAt = this.#refilledAt;
   }
 
@@ -68,13 +73,13 @@ export class Pacer {
   readyAt(waitingBytes: number): Millis {
     if (this.#rate === Infinity) return -Infinity;
     const readyAt = this.#refilledAt +
-      Math.max(0, this.#nextQuantum(waitingBytes) - this.#credit) / this.#rate;
+      Math.max(0, this.#nextQuantumBytes(waitingBytes) - this.#creditBytes) / this.#rate;
     return waitingBytes < FULL_DATAGRAM_BYTES
       ? Math.max(readyAt, this.#sentAt + this.coalesceMs)
       : readyAt;
   }
 
-  #nextQuantum(waitingBytes: number): number {
+  #nextQuantumBytes(waitingBytes: number): number {
     return Math.min(waitingBytes, this.quantumBytes);
   }
 }

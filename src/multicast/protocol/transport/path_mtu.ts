@@ -12,31 +12,31 @@ import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
 const MAX_PROBES = 3;
 
 /** A confirmed size isn't probed again for this long, despite losses. */
-const TRUSTED_MS: Millis = 1000;
+const CONFIRMATION_TTL_MS: Millis = 1000;
 
 /**
  * The delay before a failed size is retried. It is short at first, since a busy receiver also drops
  * datagrams, and doubles up to PMTU_RAISE_TIMER (RFC 8899, section 5.1.1).
  */
-const FIRST_RAISE_MS: Millis = 2000;
-const MAX_RAISE_MS: Millis = 600_000;
+const FIRST_RAISE_DELAY_MS: Millis = 2000;
+const MAX_RAISE_DELAY_MS: Millis = 600_000;
 
-/** The search on one path. */
+/** The MTU search on one network path. */
 export class PathMtu {
   /** The candidate sizes above the base size, in ascending order. */
-  readonly #sizes: readonly number[];
-  #probes = 0;
+  readonly #candidateSizes: readonly number[];
+  #probeCount = 0;
   #probeAt: Millis = Infinity;
   #confirmedAt: Millis = -Infinity;
   #isSearching = false;
   #hasStarted = false;
-  readonly #raiseBackoff = new Backoff(FIRST_RAISE_MS, MAX_RAISE_MS);
+  readonly #raiseBackoff = new Backoff(FIRST_RAISE_DELAY_MS, MAX_RAISE_DELAY_MS);
 
   /** The largest confirmed size; 0 for the base size. */
   bytes = 0;
 
-  constructor(sizes: readonly number[]) {
-    this.#sizes = sizes;
+  constructor(candidateSizes: readonly number[]) {
+    this.#candidateSizes = candidateSizes;
   }
 
   /** When to call `probe` next. */
@@ -46,49 +46,51 @@ export class PathMtu {
 
   /** Starts the search, once larger datagrams would be useful. */
   search(now: Millis): void {
-    if (this.#hasStarted || this.#sizes.length === 0) return;
+    if (this.#hasStarted || this.#candidateSizes.length === 0) return;
     this.#hasStarted = true;
     this.#scheduleProbes(true, now);
   }
 
   /** Probes the current size again, because datagrams of that size were lost repeatedly. */
   revalidate(now: Millis): void {
-    const isValidating = !this.#isSearching && this.#probes > 0;
-    if (this.bytes === 0 || isValidating || now < this.#confirmedAt + TRUSTED_MS) return;
+    const isValidating = !this.#isSearching && this.#probeCount > 0;
+    if (this.bytes === 0 || isValidating || now < this.#confirmedAt + CONFIRMATION_TTL_MS) return;
     this.#scheduleProbes(false, now);
   }
 
   /** Returns the sizes to probe now. */
-  probe(now: Millis, timeoutMs: (probes: number) => Millis): readonly number[] {
+  probe(now: Millis, timeoutMs: (probeCount: number) => Millis): readonly number[] {
     if (now < this.#probeAt) return [];
-    if (this.#probes === MAX_PROBES) {
+    if (this.#probeCount === MAX_PROBES) {
       if (!this.#isSearching) this.bytes = 0;
       this.#scheduleProbes(true, now + this.#raiseBackoff.next());
       return [];
     }
-    this.#probeAt = now + timeoutMs(this.#probes++);
-    return this.#isSearching ? this.#sizes.filter((size) => size > this.bytes) : [this.bytes];
+    this.#probeAt = now + timeoutMs(this.#probeCount++);
+    return this.#isSearching
+      ? this.#candidateSizes.filter((size) => size > this.bytes)
+      : [this.bytes];
   }
 
   /** Records that a probe of this size was answered. */
   confirm(bytes: number, now: Millis): void {
-    if (!this.#sizes.includes(bytes) || bytes < this.bytes) return;
+    if (!this.#candidateSizes.includes(bytes) || bytes < this.bytes) return;
     this.bytes = bytes;
     this.#confirmedAt = now;
-    if (!this.#isSearching || bytes === this.#sizes.at(-1)) {
+    if (!this.#isSearching || bytes === this.#candidateSizes.at(-1)) {
       this.#scheduleProbes(true, now + this.#raiseBackoff.delayMs);
     }
   }
 
   #scheduleProbes(isSearching: boolean, at: Millis): void {
     this.#isSearching = isSearching;
-    this.#probes = 0;
-    this.#probeAt = isSearching && this.bytes === this.#sizes.at(-1) ? Infinity : at;
+    this.#probeCount = 0;
+    this.#probeAt = isSearching && this.bytes === this.#candidateSizes.at(-1) ? Infinity : at;
   }
 }
 
 /** A batch of this size needs more than one datagram of the base size. */
-const WORTH_LARGER_BYTES = 2048;
+const SEARCH_THRESHOLD_BYTES = 2048;
 
 /** Runs the search on the paths to all other members. */
 export class PathMtuDiscovery {
@@ -97,17 +99,17 @@ export class PathMtuDiscovery {
   readonly #paths: readonly (PathMtu | null)[];
   readonly #frame = new Frame(0);
 
-  /** @param sizes The candidate sizes above the base size, in ascending order. */
+  /** @param candidateSizes The sizes above the base size, in ascending order. */
   constructor(
     self: ProcessId,
-    size: number,
+    groupSize: number,
     outbox: FrameOutbox,
-    sizes: readonly number[],
+    candidateSizes: readonly number[],
   ) {
     this.#outbox = outbox;
     this.#paths = Array.from(
-      { length: size },
-      (_, q) => q === self ? null : new PathMtu(sizes),
+      { length: groupSize },
+      (_, q) => q === self ? null : new PathMtu(candidateSizes),
     );
     this.#frame.kind = FrameKind.size;
   }
@@ -125,26 +127,23 @@ export class PathMtuDiscovery {
     return this.#paths[q]!;
   }
 
-  /**
-   * Returns the largest datagram size that all paths carry. A large batch of `bytes` starts the
-   * searches.
-   */
-  commonBytes(bytes: number, now: Millis): number {
-    let smallest = Infinity;
+  /** Returns the largest datagram size that all paths carry. A large batch starts the searches. */
+  commonBytes(batchBytes: number, now: Millis): number {
+    let smallestBytes = Infinity;
     for (const path of this.#paths) {
       if (path === null) continue;
-      if (bytes > WORTH_LARGER_BYTES) path.search(now);
-      if (path.bytes < smallest) smallest = path.bytes;
+      if (batchBytes > SEARCH_THRESHOLD_BYTES) path.search(now);
+      if (path.bytes < smallestBytes) smallestBytes = path.bytes;
     }
-    return smallest === Infinity ? 0 : smallest;
+    return smallestBytes === Infinity ? 0 : smallestBytes;
   }
 
   /** Sends the probes that are due. */
-  probe(now: Millis, timeoutMs: (q: ProcessId, probes: number) => Millis): void {
+  probe(now: Millis, timeoutMs: (q: ProcessId, probeCount: number) => Millis): void {
     for (let q = 0; q < this.#paths.length; q++) {
       const path = this.#paths[q]!;
       if (path === null || now < path.deadline) continue;
-      for (const bytes of path.probe(now, (probes) => timeoutMs(q, probes))) {
+      for (const bytes of path.probe(now, (probeCount) => timeoutMs(q, probeCount))) {
         this.#frame.probed = q;
         this.#frame.probedBytes = bytes;
         this.#outbox.send(q, this.#frame);

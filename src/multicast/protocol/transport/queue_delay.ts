@@ -23,7 +23,7 @@ const MIN_SAMPLES = 3;
 const SERIALIZATION_BYTES = 2500;
 
 export class QueueDelaySamples {
-  #longestMs: Millis = 0;
+  #maxDelayMs: Millis = 0;
 
   count = 0;
   /** The minimum queueing delay; Infinity without samples. */
@@ -39,36 +39,36 @@ export class QueueDelaySamples {
     return this.count % MIN_SAMPLES === 0;
   }
 
-  /** Adds a queueing delay of `ms`, measured with `inFlightBytes` in flight. */
-  add(ms: Millis, inFlightBytes: number, roundTripMs: Millis): void {
+  /** Adds a queueing delay that was measured with `inFlightBytes` in flight. */
+  add(delayMs: Millis, inFlightBytes: number, roundTripMs: Millis): void {
     this.count++;
-    this.#longestMs = Math.max(this.#longestMs, ms);
-    if (ms >= this.shortestMs) return;
-    this.shortestMs = ms;
-    this.capacityBytes = inFlightBytes * roundTripMs / (roundTripMs + ms);
+    this.#maxDelayMs = Math.max(this.#maxDelayMs, delayMs);
+    if (delayMs >= this.shortestMs) return;
+    this.shortestMs = delayMs;
+    this.capacityBytes = inFlightBytes * roundTripMs / (roundTripMs + delayMs);
   }
 
   /**
    * Whether even the minimum delay exceeds the threshold.
    *
-   * @param bufferedMs The delay above which the receiver's own buffer overflows.
+   * @param overflowDelayMs The delay above which the receiver's own buffer overflows.
    * @param rate The delivery rate, in bytes per millisecond.
    */
-  indicatesQueue(roundTripMs: Millis, bufferedMs: Millis, rate: number): boolean {
+  indicatesQueue(roundTripMs: Millis, overflowDelayMs: Millis, rate: number): boolean {
     if (this.count < MIN_SAMPLES || this.shortestMs === Infinity) return false;
     const thresholdMs = Math.max(
       MIN_QUEUE_DELAY_MS,
-      Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, bufferedMs),
+      Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, overflowDelayMs),
     ) +
       Math.min(SERIALIZATION_BYTES / rate, MAX_THRESHOLD_MS);
-    const spreadMs = this.#longestMs - this.shortestMs;
+    const spreadMs = this.#maxDelayMs - this.shortestMs;
     return this.shortestMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
   }
 
   /** Discards the delays so far, but keeps counting. */
   resetDelays(): void {
     this.shortestMs = Infinity;
-    this.#longestMs = 0;
+    this.#maxDelayMs = 0;
   }
 
   startRound(): void {

@@ -9,13 +9,13 @@
 import type { Millis } from "../../../base/process.ts";
 import type { RttEstimator } from "./rtt_estimator.ts";
 
-/** The second copy follows this much later, because datagrams are often lost in bursts. */
+/** The duplicate follows this much later, because datagrams are often lost in bursts. */
 export const SECOND_COPY_DELAY_MS: Millis = 4;
 
-/** Below this round trip, a timeout costs too little to justify a second copy. */
+/** Below this round trip, a timeout costs too little to justify a duplicate. */
 const MIN_ROUND_TRIP_MS: Millis = 20;
 
-/** A gap with fewer segments behind it blocks too little to justify a second copy. */
+/** A gap with fewer segments behind it blocks too little to justify a duplicate. */
 const MIN_BLOCKED_SEGMENTS = 8;
 
 /** Whether to send a request or a retransmission twice, given the segments that follow its gap. */
@@ -33,22 +33,22 @@ export interface Repair {
 export class RecentRepairs {
   readonly #roundTrip: RttEstimator;
   #inFlight: Repair[] = [];
-  /** The retransmissions that may get a second copy, oldest first. */
-  readonly #sentOnce: Repair[] = [];
+  /** The retransmissions that may be duplicated, oldest first. */
+  readonly #awaitingDuplicate: Repair[] = [];
 
   constructor(roundTrip: RttEstimator) {
     this.#roundTrip = roundTrip;
   }
 
-  /** When the next second copy is due; Infinity if none is. */
+  /** When the next duplicate is due; Infinity if none is. */
   get deadline(): Millis {
-    return (this.#sentOnce[0]?.at ?? Infinity) + SECOND_COPY_DELAY_MS;
+    return (this.#awaitingDuplicate[0]?.at ?? Infinity) + SECOND_COPY_DELAY_MS;
   }
 
-  /** Records a retransmission, and schedules its second copy if `sendsTwice`. */
-  add(repair: Repair, sendsTwice: boolean): void {
+  /** Records a retransmission, and schedules its duplicate if `isDuplicated`. */
+  add(repair: Repair, isDuplicated: boolean): void {
     this.#inFlight.push(repair);
-    if (sendsTwice) this.#sentOnce.push(repair);
+    if (isDuplicated) this.#awaitingDuplicate.push(repair);
   }
 
   /**
@@ -61,10 +61,10 @@ export class RecentRepairs {
     return this.#inFlight.some((repair) => repair.first <= first && last <= repair.last);
   }
 
-  /** Removes and returns the retransmissions whose second copy is due. */
+  /** Removes and returns the retransmissions whose duplicate is due. */
   takeDue(now: Millis): Repair[] {
     const due: Repair[] = [];
-    while (now >= this.deadline) due.push(this.#sentOnce.shift()!);
+    while (now >= this.deadline) due.push(this.#awaitingDuplicate.shift()!);
     return due;
   }
 }

@@ -51,17 +51,17 @@ const RESERVED_SLOTS = 8;
 const MAX_POSTPONED_TIMEOUTS = 3;
 
 /** After this many timeouts, the backoff is far above its initial value. */
-const MANY_RESENDS = 4;
+const HIGH_BACKOFF_RESENDS = 4;
 
 /** One process's transport to all other members. */
 export class ReliableMulticast {
   readonly #self: ProcessId;
-  readonly #size: number;
+  readonly #groupSize: number;
   readonly #ackMatrix: AckMatrix;
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
   readonly #pathMtus: PathMtuDiscovery;
-  /** These three are null if some member doesn't understand their datagrams. */
+  /** The next three are null if some member doesn't support their datagram types. */
   readonly #rateLimiter: ReceiveRateLimiter | null;
   readonly #lossReporter: LossReporter | null;
   readonly #fec: FecSender | null;
@@ -72,9 +72,9 @@ export class ReliableMulticast {
   readonly #immediateAcks: ImmediateAckPolicy;
   readonly #links: readonly MemberLink[];
   readonly #retransmitter: Retransmitter;
-  readonly #retained: RetainedSegments | null;
+  readonly #retainedSegments: RetainedSegments | null;
 
-  /** The arguments of the current call. */
+  /** The arguments of the current `receive` or `tick` call, kept for the private methods. */
   #handler: SegmentHandler = NULL_HANDLER;
   #now: Millis = 0;
   #clock = 0;
@@ -90,7 +90,7 @@ export class ReliableMulticast {
    */
   constructor(
     self: ProcessId,
-    size: number,
+    groupSize: number,
     ackMatrix: AckMatrix,
     outbox: FrameOutbox,
     maxAckDelayMs: Millis = 0,
@@ -100,28 +100,28 @@ export class ReliableMulticast {
       PathOptions = { fragmentBytes: Infinity },
   ) {
     this.#self = self;
-    this.#size = size;
+    this.#groupSize = groupSize;
     this.#ackMatrix = ackMatrix;
     this.#outbox = outbox;
-    this.#frame = new Frame(size);
+    this.#frame = new Frame(groupSize);
     this.#frame.kind = FrameKind.data;
-    this.#pathMtus = new PathMtuDiscovery(self, size, outbox, largerDatagrams);
+    this.#pathMtus = new PathMtuDiscovery(self, groupSize, outbox, largerDatagrams);
     this.#datagramBytes = datagramBytes;
-    const supportsNotices = largerDatagrams.length > 0;
-    this.#rateLimiter = supportsNotices ? new ReceiveRateLimiter(self, size, outbox) : null;
-    this.#lossReporter = supportsNotices ? new LossReporter(self, size, outbox) : null;
-    this.#fec = supportsNotices ? new FecSender(self, size, outbox) : null;
+    const supportsPathFrames = largerDatagrams.length > 0;
+    this.#rateLimiter = supportsPathFrames ? new ReceiveRateLimiter(self, groupSize, outbox) : null;
+    this.#lossReporter = supportsPathFrames ? new LossReporter(self, groupSize, outbox) : null;
+    this.#fec = supportsPathFrames ? new FecSender(self, groupSize, outbox) : null;
     this.#frame.from = self;
     this.#ackTimer = new AckTimer(maxAckDelayMs);
     this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
     this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
-    this.#retained = retained;
-    this.#outgoing = new OutgoingStream(self, size, limits, fragmentBytes, isLocal);
-    // With FEC, second copies would add little, and a loss report would count each one as a
-    // datagram that was only late.
-    const sendsTwice = this.#fec === null;
+    this.#retainedSegments = retained;
+    this.#outgoing = new OutgoingStream(self, groupSize, limits, fragmentBytes, isLocal);
+    // With FEC, duplicate repairs would add little, and a loss report would count each duplicate as
+    // a datagram that was merely late.
+    const duplicatesRepairs = this.#fec === null;
     const repairOutbox: RepairOutbox = {
-      header: (flags) => this.#header(flags),
+      header: (flags) => this.#emptyFrame(flags),
       send: (q, frame) => this.#send(q, frame),
     };
     const delaysAcks = maxAckDelayMs > 0;
@@ -131,16 +131,19 @@ export class ReliableMulticast {
       limits,
       repairOutbox,
       delaysAcks,
-      sendsTwice,
+      duplicatesRepairs,
     );
-    this.#links = Array.from({ length: size }, (_, q) => {
+    this.#links = Array.from({ length: groupSize }, (_, q) => {
       const consumer = {
         hasRoom: () => this.#handler.hasRoom(q),
         take: (seq: number, time: number, kind: number, payload: Uint8Array) =>
           this.#accept(q, seq, time, kind, payload),
       };
       const roundTrip = new RttEstimator();
-      return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, consumer, sendsTwice));
+      return new MemberLink(
+        roundTrip,
+        new IncomingStream(limits, roundTrip, consumer, duplicatesRepairs),
+      );
     });
   }
 
@@ -157,11 +160,11 @@ export class ReliableMulticast {
     return this.#outgoing.room - RESERVED_SLOTS;
   }
 
-  /** Adds to `to` the processes whose acknowledgements keep the window closed. */
-  collectAwaited(to: ProcessId[]): void {
+  /** Appends to `awaited` the processes whose missing acknowledgements keep the window closed. */
+  collectAwaited(awaited: ProcessId[]): void {
     if (!this.#outgoing.isBlocked) return;
-    for (let q = 0; q < this.#size; q++) {
-      if (this.#ackMatrix.acknowledged(q, this.#self) <= this.#outgoing.stable) to.push(q);
+    for (let q = 0; q < this.#groupSize; q++) {
+      if (this.#ackMatrix.acknowledged(q, this.#self) <= this.#outgoing.stable) awaited.push(q);
     }
   }
 
@@ -170,9 +173,9 @@ export class ReliableMulticast {
    *
    * @param oneWayMs The forward delay, plus the offset between the two clocks.
    */
-  sampleRoundTrip(q: ProcessId, ms: Millis, oneWayMs: Millis, now: Millis): void {
-    this.#links[q]!.sample(ms, now);
-    this.#outgoing.sample(q, ms, oneWayMs, now);
+  sampleRoundTrip(q: ProcessId, roundTripMs: Millis, oneWayMs: Millis, now: Millis): void {
+    this.#links[q]!.sample(roundTripMs, now);
+    this.#outgoing.sample(q, roundTripMs, oneWayMs, now);
     // The window may be open now, or the path has to be measured again.
     if (this.#outgoing.hasUnsent || this.#links[q]!.needsRemeasuring) this.#needsTick = true;
   }
@@ -183,8 +186,8 @@ export class ReliableMulticast {
   }
 
   /**
-   * Handles a frame of one of the `PATH_KINDS`, or a frame from this process itself. A process only
-   * sends size probes to itself, so this returns false for its other frames.
+   * Handles a network path frame, or a frame from this process itself. A process only sends MTU
+   * probes to itself, so any other frame from itself is invalid and returns false.
    */
   receivePathFrame(frame: Frame, now: Millis): boolean {
     const { kind, from: q } = frame;
@@ -210,14 +213,14 @@ export class ReliableMulticast {
 
   /** The largest of the minimum round-trip times to the members; 0 if none is measured. */
   get roundTripMs(): Millis {
-    let slowest = 0;
+    let slowestMs = 0;
     for (const { roundTrip } of this.#links) {
-      if (roundTrip.isMeasured) slowest = Math.max(slowest, roundTrip.shortestMs);
+      if (roundTrip.isMeasured) slowestMs = Math.max(slowestMs, roundTrip.shortestMs);
     }
-    return slowest;
+    return slowestMs;
   }
 
-  /** The paths to all members, by number; null for this process itself. */
+  /** The network paths to all members, by number; null for this process itself. */
   get paths(): (PathState | null)[] {
     return this.#links.map(({ roundTrip, repairCount }, q) => {
       if (q === this.#self) return null;
@@ -242,11 +245,11 @@ export class ReliableMulticast {
    * segment is sent by the next tick that finds room in the window, batched with everything else
    * that is due.
    *
-   * @throws {RangeError} A million segments are queued.
+   * @throws {RangeError} The queue is full.
    */
   multicast(time: number, kind: number, payload: Uint8Array): number {
     const seq = this.#outgoing.push(time, kind, payload);
-    this.#retained?.retain(this.#self, seq, kind, payload);
+    this.#retainedSegments?.retain(this.#self, seq, kind, payload);
     this.#ackMatrix.multicasted(seq);
     this.#needsTick = true;
     return seq;
@@ -258,7 +261,9 @@ export class ReliableMulticast {
    */
   collectGarbage(): void {
     if (this.#hasNewAcks) this.acknowledge();
-    for (let p = 0; p < this.#size; p++) this.#retained?.discardUpTo(p, this.#ackMatrix.stable(p));
+    for (let p = 0; p < this.#groupSize; p++) {
+      this.#retainedSegments?.discardUpTo(p, this.#ackMatrix.stable(p));
+    }
   }
 
   /** Makes the next tick send the current clock, acknowledgements and flags to all members. */
@@ -277,14 +282,14 @@ export class ReliableMulticast {
     this.#handler = handler;
     this.#now = now;
     const link = this.#links[q]!;
-    const acknowledgedBefore = this.#ackMatrix.acknowledged(q, this.#self);
+    const previousAckedSeq = this.#ackMatrix.acknowledged(q, this.#self);
     if (this.#ackMatrix.merge(q, frame.acks, frame.sent, frame.clock)) link.stopProbing();
-    if (this.#ackMatrix.acknowledged(q, this.#self) > acknowledgedBefore) this.#handleAck(q);
+    if (this.#ackMatrix.acknowledged(q, this.#self) > previousAckedSeq) this.#handleAck(q);
     this.#receiveSegments(frame, link);
     this.#ackMatrix.applyPendingClock(q);
-    const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
+    const ackedSeq = this.#ackMatrix.acknowledged(q, this.#self);
     if (frame.gaps.length > 0) {
-      this.#retransmitter.receiveNack(q, link, acknowledged, frame.gaps, now);
+      this.#retransmitter.receiveNack(q, link, ackedSeq, frame.gaps, now);
     }
     if (frame.flags & FrameFlag.replyRequested) link.isReplyOwed = true;
     this.#needsTick = true; // Any frame may enable a delivery or open the window.
@@ -322,7 +327,9 @@ export class ReliableMulticast {
       this.#pathMtus.deadline,
       this.#fec?.deadline ?? Infinity,
     );
-    for (let q = 0; q < this.#size; q++) deadline = Math.min(deadline, this.#links[q]!.deadline);
+    for (let q = 0; q < this.#groupSize; q++) {
+      deadline = Math.min(deadline, this.#links[q]!.deadline);
+    }
     return deadline;
   }
 
@@ -332,16 +339,16 @@ export class ReliableMulticast {
    * @param clock The logical time that frames announce.
    * @param awaited The processes whose acknowledgements this one needs to proceed.
    */
-  tick(now: Millis, clock: number, done: boolean, awaited: readonly ProcessId[]): void {
+  tick(now: Millis, clock: number, isFinished: boolean, awaited: readonly ProcessId[]): void {
     this.#needsTick = false;
     this.#now = now;
     this.#clock = clock;
-    this.#flags = done ? FrameFlag.done : 0;
+    this.#flags = isFinished ? FrameFlag.done : 0;
     this.#transmit();
     if (this.#fec !== null && now >= this.#fec.deadline) {
       this.#fec.tick(this.#outgoing.announcedClock(clock), now);
     }
-    for (let q = 0; q < this.#size; q++) {
+    for (let q = 0; q < this.#groupSize; q++) {
       if (q !== this.#self) this.#tickLink(q, this.#links[q]!);
     }
     this.#rateLimiter?.tick(now);
@@ -369,7 +376,7 @@ export class ReliableMulticast {
 
   #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#ackMatrix.accept(q, seq, time);
-    this.#retained?.retain(q, seq, kind, payload);
+    this.#retainedSegments?.retain(q, seq, kind, payload);
     this.#hasNewAcks = true;
     this.#handler.accept(q, seq, time, kind, payload);
     this.#links[q]!.isAckPending = true;
@@ -378,15 +385,15 @@ export class ReliableMulticast {
 
   /** The slowest round trip; 0 until all are measured. */
   readonly #slowestRoundTripMs = (): Millis => {
-    let slowest = 0;
-    for (let q = 0; q < this.#size; q++) {
+    let slowestMs = 0;
+    for (let q = 0; q < this.#groupSize; q++) {
       if (q === this.#self) continue;
       const { isMeasured, smoothedMs, shortestMs } = this.#links[q]!.roundTrip;
       if (!isMeasured) return 0;
       // On an idle link the only samples may be the handshake's, which a starting process inflates.
-      slowest = Math.max(slowest, Math.min(smoothedMs, 2 * shortestMs));
+      slowestMs = Math.max(slowestMs, Math.min(smoothedMs, 2 * shortestMs));
     }
-    return slowest;
+    return slowestMs;
   };
 
   get #delaysAcks(): boolean {
@@ -395,26 +402,26 @@ export class ReliableMulticast {
 
   /** Handles an acknowledgement from q that has advanced. */
   #handleAck(q: ProcessId): void {
-    const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
+    const ackedSeq = this.#ackMatrix.acknowledged(q, this.#self);
     const link = this.#links[q]!;
-    this.#rttSampler.stop(link, acknowledged, this.#now);
-    if (acknowledged >= link.repaired) {
+    this.#rttSampler.stop(link, ackedSeq, this.#now);
+    if (ackedSeq >= link.repaired) {
       // An acknowledgement this early is for the original transmission, which wasn't lost after
       // all.
       const isSpurious = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
       if (isSpurious) this.#outgoing.windowTo(q).onSpuriousLoss(link.repairedBytes);
       link.repairedBytes = 0;
     }
-    if (link.resends >= MANY_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
+    if (link.resends >= HIGH_BACKOFF_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
     link.resends = 0;
-    const isOwed = acknowledged < this.#outgoing.transmitted;
-    link.owedSince = isOwed ? this.#now : Infinity;
-    link.resendAt = isOwed ? this.#firstResendAt(q) : Infinity;
-    this.#outgoing.onAcked(q, acknowledged, this.#now);
-    this.#release();
+    const hasUnacked = ackedSeq < this.#outgoing.transmitted;
+    link.owedSince = hasUnacked ? this.#now : Infinity;
+    link.resendAt = hasUnacked ? this.#firstResendAt(q) : Infinity;
+    this.#outgoing.onAcked(q, ackedSeq, this.#now);
+    this.#releaseStableSegments();
   }
 
-  #release(): void {
+  #releaseStableSegments(): void {
     this.#outgoing.release(this.#ackMatrix.stable(this.#self));
   }
 
@@ -427,44 +434,45 @@ export class ReliableMulticast {
       if (this.#now < this.#ackTimer.deadline) return;
       if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
     }
-    const { transmitted: last, stable } = this.#outgoing;
-    const first = last - count + 1;
-    const isTimed = count > 0 && this.#rttSampler.start(first, stable, this.#links, this.#now);
+    const { transmitted: lastSeq, stable } = this.#outgoing;
+    const firstSeq = lastSeq - count + 1;
+    const isTimed = count > 0 && this.#rttSampler.start(firstSeq, stable, this.#links, this.#now);
     const requestsAck = count > 0 && this.#delaysAcks &&
       this.#immediateAcks.shouldRequest(
         this.#now,
-        last,
+        lastSeq,
         stable,
         this.#outgoing.isNearlyFull,
         isTimed,
       );
-    const frame = this.#header(requestsAck ? FrameFlag.replyRequested : 0);
-    const bytes = this.#outgoing.fill(frame, first, last, Infinity);
+    const frame = this.#emptyFrame(requestsAck ? FrameFlag.replyRequested : 0);
+    const bytes = this.#outgoing.fill(frame, firstSeq, lastSeq, Infinity);
     frame.datagramBytes = this.#pathMtus.commonBytes(bytes, this.#now);
     const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
     this.#outgoing.extraDatagramBytes = datagramBytes - this.#datagramBytes;
     if (this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
     else if (count > 0 && this.#fec !== null) {
-      const datagrams = bytes / datagramBytes;
-      frame.stripe = this.#fec.addToStripe(datagrams, this.#slowestRoundTripMs(), this.#now);
+      const datagramCount = bytes / datagramBytes;
+      frame.stripe = this.#fec.addToStripe(datagramCount, this.#slowestRoundTripMs(), this.#now);
     }
     this.#outbox.multicast(frame);
     this.#hasNewAcks = false;
     this.#ackTimer.markSent();
-    for (let q = 0; q < this.#size; q++) {
+    for (let q = 0; q < this.#groupSize; q++) {
       const link = this.#links[q]!;
       link.isReplyOwed = link.isAckPending = false;
       if (count > 0 && link.resends === 0) this.#restartResendTimer(q, link);
     }
     this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
-    if (this.#size > 1) return;
-    this.#release();
+    if (this.#groupSize > 1) return;
+    this.#releaseStableSegments();
     this.#needsTick = this.#outgoing.hasUnsent;
   }
 
   /**
-   * Restarts the retransmission timer with each new segment, since that reveals earlier gaps to the
-   * member, but only up to a limit. (QUIC's probe timeout, RFC 9002, section 6.2.1.)
+   * Restarts the retransmission timer with each new segment, since a new segment reveals earlier
+   * gaps to the member. The timer is postponed only up to a limit, like QUIC's probe timeout (RFC
+   * 9002, section 6.2.1).
    */
   #restartResendTimer(q: ProcessId, link: MemberLink): void {
     if (link.owedSince === Infinity) link.owedSince = this.#now;
@@ -475,9 +483,7 @@ export class ReliableMulticast {
     );
   }
 
-  /**
-   * Acknowledges only to the senders of new segments, since no delivery elsewhere depends on it.
-   */
+  /** Acknowledges only to the senders of new segments, since no other member's delivery waits. */
   #ackToSenders(): void {
     this.#ackTimer.markSent();
     for (const link of this.#links) {
@@ -498,7 +504,7 @@ export class ReliableMulticast {
   #tickLink(q: ProcessId, link: MemberLink): void {
     this.#retransmitter.tick(q, link, this.#ackMatrix.acknowledged(q, this.#self), this.#now);
     if (this.#now >= link.incoming.deadline) this.#sendNack(q, link);
-    if (link.isReplyOwed) this.#send(q, this.#header());
+    if (link.isReplyOwed) this.#send(q, this.#emptyFrame());
     this.#lossReporter?.tick(q, link.roundTrip.shortestMs, this.#now);
   }
 
@@ -508,22 +514,22 @@ export class ReliableMulticast {
       link.probeAt = this.#now + link.roundTrip.timeoutMs();
     } else if (this.#now >= link.probeAt) {
       TRANSPORT_COVERAGE.probed.hit();
-      this.#send(q, this.#header(FrameFlag.replyRequested));
+      this.#send(q, this.#emptyFrame(FrameFlag.replyRequested));
       link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probes);
     }
   }
 
   #sendNack(q: ProcessId, link: MemberLink): void {
-    const frame = this.#header(FrameFlag.replyRequested);
-    const lost = link.incoming.collectNacks(this.#now, frame.gaps);
+    const frame = this.#emptyFrame(FrameFlag.replyRequested);
+    const lostCount = link.incoming.collectNacks(this.#now, frame.gaps);
     if (frame.gaps.length === 0) return;
-    this.#lossReporter?.onLoss(q, lost);
+    this.#lossReporter?.onLoss(q, lostCount);
     this.#send(q, frame);
     link.postponeProbe(this.#now);
   }
 
   /** Returns a frame with this process's acknowledgements and clock, and no segments. */
-  #header(flags = 0): Frame {
+  #emptyFrame(flags = 0): Frame {
     const frame = this.#frame;
     frame.clear();
     frame.flags = this.#flags | flags;

@@ -13,16 +13,16 @@ import type { PathMtuDiscovery } from "./path_mtu.ts";
 import { isWorthSecondCopy } from "./recent_repairs.ts";
 
 /**
- * Bounds a member's queue of requested ranges, in array elements for each gap that a frame may
- * report. The member requests the dropped ranges again.
+ * A member's queue of requested ranges holds at most this many times `gapLimit` array elements. The
+ * member requests any dropped ranges again.
  */
 const REQUEST_QUEUE_FACTOR = 8;
 
 /** A timeout resends only enough to get a reply that reports the remaining gaps. */
-const MAX_TIMEOUT_BYTES = 1024;
+const MAX_TIMEOUT_RESEND_BYTES = 1024;
 
 /** The minimum interval between two batches of repairs. */
-const REPAIR_PAUSE_MS: Millis = 2;
+const MIN_REPAIR_INTERVAL_MS: Millis = 2;
 
 export interface RepairOutbox {
   /** Returns a frame with this process's acknowledgements and clock, and no segments. */
@@ -33,21 +33,20 @@ export interface RepairOutbox {
 export class Retransmitter {
   readonly #outgoing: OutgoingStream;
   readonly #pathMtus: PathMtuDiscovery;
-  readonly #maxRequested: number;
+  readonly #maxRequestedLength: number;
   readonly #outbox: RepairOutbox;
   readonly #delaysAcks: boolean;
-  readonly #sendsTwice: boolean;
+  readonly #duplicatesRepairs: boolean;
 
-  /** The arguments of the current call. */
-  #acknowledged = 0;
+  /** The arguments of the current `tick` call, kept for the private methods. */
+  #ackedSeq = 0;
   #now: Millis = 0;
 
-  /** The number of retransmitted segments. */
   count = 0;
 
   /**
    * @param delaysAcks Whether receivers may delay their acknowledgements.
-   * @param sendsTwice Whether requested segments are sent twice when that is worthwhile.
+   * @param duplicatesRepairs Whether requested segments are sent twice when that is worthwhile.
    */
   constructor(
     outgoing: OutgoingStream,
@@ -55,29 +54,29 @@ export class Retransmitter {
     { gapLimit }: GroupLimits,
     outbox: RepairOutbox,
     delaysAcks: boolean,
-    sendsTwice: boolean,
+    duplicatesRepairs: boolean,
   ) {
     this.#outgoing = outgoing;
     this.#pathMtus = pathMtus;
-    this.#maxRequested = REQUEST_QUEUE_FACTOR * gapLimit;
+    this.#maxRequestedLength = REQUEST_QUEUE_FACTOR * gapLimit;
     this.#outbox = outbox;
     this.#delaysAcks = delaysAcks;
-    this.#sendsTwice = sendsTwice;
+    this.#duplicatesRepairs = duplicatesRepairs;
   }
 
   /**
-   * Handles a NACK from q. `gaps` holds pairs of first and last; q has all segments up to
-   * `acknowledged`.
+   * Handles a NACK from q, which has all segments up to `ackedSeq`. `gaps` holds pairs of first and
+   * last sequence numbers.
    */
   receiveNack(
     q: ProcessId,
     link: MemberLink,
-    acknowledged: number,
+    ackedSeq: number,
     gaps: readonly number[],
     now: Millis,
   ): void {
     for (let i = 0; i + 1 < gaps.length; i += 2) {
-      const first = Math.max(gaps[i]!, acknowledged + 1);
+      const first = Math.max(gaps[i]!, ackedSeq + 1);
       const last = Math.min(gaps[i + 1]!, this.#outgoing.transmitted);
       if (first > last) continue; // The range has since arrived.
       if (link.recentRepairs.isInFlight(first, last, now)) continue;
@@ -86,42 +85,45 @@ export class Retransmitter {
       } else this.#pathMtus.to(q).revalidate(now);
       link.highestRequested = Math.max(link.highestRequested, last);
       this.#outgoing.onAckedOrLost(q, last, now);
-      if (link.requested.length < this.#maxRequested) link.requested.push(first, last);
+      if (link.requested.length < this.#maxRequestedLength) link.requested.push(first, last);
     }
     link.repairAt = -Infinity;
   }
 
-  /** Sends q the retransmissions that are due. It has all segments up to `acknowledged`. */
-  tick(q: ProcessId, link: MemberLink, acknowledged: number, now: Millis): void {
-    this.#acknowledged = acknowledged;
+  /** Sends the retransmissions that are due to q, which has all segments up to `ackedSeq`. */
+  tick(q: ProcessId, link: MemberLink, ackedSeq: number, now: Millis): void {
+    this.#ackedSeq = ackedSeq;
     this.#now = now;
     if (now >= link.repairAt) this.#sendRepairs(q, link);
-    if (now >= link.recentRepairs.deadline) this.#sendSecondCopies(q, link);
+    if (now >= link.recentRepairs.deadline) this.#sendDuplicateRepairs(q, link);
     if (now >= link.resendAt) this.#resendUnacknowledged(q, link);
   }
 
   /** Sends one paced batch of the segments that a member has requested. */
   #sendRepairs(q: ProcessId, link: MemberLink): void {
     const { requested } = link;
-    const before = link.repairedBytes;
-    let budget = this.#outgoing.repairBytes;
+    const repairedBytesBefore = link.repairedBytes;
+    let budgetBytes = this.#outgoing.repairBytes;
     let i = 0;
-    for (; i + 1 < requested.length && budget > 0; i += 2) {
-      const first = Math.max(requested[i]!, this.#acknowledged + 1);
+    for (; i + 1 < requested.length && budgetBytes > 0; i += 2) {
+      const first = Math.max(requested[i]!, this.#ackedSeq + 1);
       const last = requested[i + 1]!;
       if (first > last) continue; // The range has since arrived.
       // Closing a gap can acknowledge many segments, so request the acknowledgement immediately.
       const flags = this.#delaysAcks ? FrameFlag.replyRequested : 0;
-      budget -= this.#resend(q, link, first, last, budget, flags);
-      link.recentRepairs.add({ first, last: link.repaired, at: this.#now }, this.#sendsTwice);
+      budgetBytes -= this.#resend(q, link, first, last, budgetBytes, flags);
+      link.recentRepairs.add(
+        { first, last: link.repaired, at: this.#now },
+        this.#duplicatesRepairs,
+      );
       if (link.repaired >= last) continue;
       requested[i] = link.repaired + 1;
       break;
     }
     link.requested = requested.slice(i);
     const pauseMs = Math.max(
-      REPAIR_PAUSE_MS,
-      this.#outgoing.chargeRepair(link.repairedBytes - before),
+      MIN_REPAIR_INTERVAL_MS,
+      this.#outgoing.chargeRepair(link.repairedBytes - repairedBytesBefore),
     );
     link.repairAt = link.requested.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
@@ -129,10 +131,10 @@ export class Retransmitter {
     }
   }
 
-  /** Repeats recent retransmissions, unless the path is busy: then they would lengthen its queue. */
-  #sendSecondCopies(q: ProcessId, link: MemberLink): void {
+  /** Repeats recent repairs, unless the network path is busy and they would lengthen its queue. */
+  #sendDuplicateRepairs(q: ProcessId, link: MemberLink): void {
     for (const repair of link.recentRepairs.takeDue(this.#now)) {
-      const first = Math.max(repair.first, this.#acknowledged + 1);
+      const first = Math.max(repair.first, this.#ackedSeq + 1);
       if (first > repair.last || this.#outgoing.windowTo(q).isBusy) continue;
       if (!isWorthSecondCopy(this.#outgoing.transmitted - repair.last, link.roundTrip)) {
         continue;
@@ -146,9 +148,9 @@ export class Retransmitter {
   }
 
   #resendUnacknowledged(q: ProcessId, link: MemberLink): void {
-    const first = this.#acknowledged + 1;
+    const first = this.#ackedSeq + 1;
     const { transmitted } = this.#outgoing;
-    this.#resend(q, link, first, transmitted, MAX_TIMEOUT_BYTES, FrameFlag.replyRequested);
+    this.#resend(q, link, first, transmitted, MAX_TIMEOUT_RESEND_BYTES, FrameFlag.replyRequested);
     TRANSPORT_COVERAGE.resentOnTimeout.hit();
     if (link.resends > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
     link.roundTrip.onTimeout();

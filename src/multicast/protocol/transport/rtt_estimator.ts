@@ -8,7 +8,7 @@ import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import { WindowedMin } from "./windowed_min.ts";
 
 /** Assumed before the first measurement. */
-const INITIAL_MS = 200;
+const INITIAL_RTT_MS = 200;
 
 /**
  * The shortest retransmission timeout. A host's timers tick once a millisecond; below two ticks a
@@ -39,7 +39,7 @@ const MAX_REORDERING_QUARTERS = 4;
 /** Observed reordering is remembered for one to two times this long. */
 const REORDERING_MEMORY_MS: Millis = 10_000;
 
-/** Enough to get from the minimum to the maximum. */
+/** Enough doublings to get from the minimum timeout to the maximum. */
 const MAX_DOUBLINGS = 10;
 
 /** Smoothed round-trip time to one process. */
@@ -47,26 +47,26 @@ export class RttEstimator {
   #smoothedMs = -1;
   #deviationMs = 0;
   /** The number of timeouts since the last sample. */
-  #timeouts = 0;
+  #timeoutCount = 0;
   /**
    * The cap of the reordering window in quarters of a round trip, and when it last proved too
    * short.
    */
   #reorderingQuarters = 1;
   #spuriousAt: Millis = -Infinity;
-  /** The longest recent delay of a reordered segment, as the minimum of its negation. */
+  /** The longest recent delay of a reordered segment. Negated, since the filter keeps minima. */
   readonly #negatedMaxDelay = new WindowedMin(REORDERING_MEMORY_MS);
 
   /** The minimum round-trip time; Infinity before the first sample. */
   shortestMs: Millis = Infinity;
 
-  /** Whether a datagram that arrives `ms` after a request is too early to be the reply. */
-  isTooEarly(ms: Millis): boolean {
-    return this.isMeasured && ms < TOO_EARLY_FRACTION * this.shortestMs;
+  /** Whether a datagram that arrives this soon after a request is too early to be the reply. */
+  isTooEarly(elapsedMs: Millis): boolean {
+    return this.isMeasured && elapsedMs < TOO_EARLY_FRACTION * this.shortestMs;
   }
 
   get smoothedMs(): Millis {
-    return this.#smoothedMs < 0 ? INITIAL_MS : this.#smoothedMs;
+    return this.#smoothedMs < 0 ? INITIAL_RTT_MS : this.#smoothedMs;
   }
 
   get isMeasured(): boolean {
@@ -74,35 +74,35 @@ export class RttEstimator {
   }
 
   /** Adds a sample. Never sample a retransmitted segment (Karn's rule). */
-  sample(ms: Millis): void {
-    this.#timeouts = 0;
-    this.shortestMs = Math.min(this.shortestMs, ms);
+  sample(roundTripMs: Millis): void {
+    this.#timeoutCount = 0;
+    this.shortestMs = Math.min(this.shortestMs, roundTripMs);
     // An estimate can be far too high, for example after a pause during the handshake, and the
     // average would take too long to adapt.
-    if (this.#smoothedMs < 0 || ms < this.#smoothedMs / RESTART_FACTOR) {
+    if (this.#smoothedMs < 0 || roundTripMs < this.#smoothedMs / RESTART_FACTOR) {
       if (this.#smoothedMs >= 0) TRANSPORT_COVERAGE.estimateRestarted.hit();
-      this.#smoothedMs = ms;
-      this.#deviationMs = ms / 2;
+      this.#smoothedMs = roundTripMs;
+      this.#deviationMs = roundTripMs / 2;
       return;
     }
-    this.#deviationMs += (Math.abs(ms - this.#smoothedMs) - this.#deviationMs) / 4;
-    this.#smoothedMs += (ms - this.#smoothedMs) / 8;
+    this.#deviationMs += (Math.abs(roundTripMs - this.#smoothedMs) - this.#deviationMs) / 4;
+    this.#smoothedMs += (roundTripMs - this.#smoothedMs) / 8;
   }
 
   /**
    * Returns the retransmission timeout: the smoothed time plus 4 deviations, doubled for each
    * failed attempt.
    */
-  timeoutMs(failures = 0): Millis {
-    const base = this.#smoothedMs < 0
-      ? INITIAL_MS
+  timeoutMs(failureCount = 0): Millis {
+    const baseMs = this.#smoothedMs < 0
+      ? INITIAL_RTT_MS
       : this.#smoothedMs + Math.max(4 * this.#deviationMs, 1);
-    const factor = 2 ** Math.min(failures, MAX_DOUBLINGS);
-    const timeoutMs = Math.max(base, MIN_TIMEOUT_MS) * factor;
-    const longestMs = Math.max(MAX_TIMEOUT_MS, 2 * base);
-    if (timeoutMs <= longestMs) return timeoutMs;
+    const factor = 2 ** Math.min(failureCount, MAX_DOUBLINGS);
+    const timeoutMs = Math.max(baseMs, MIN_TIMEOUT_MS) * factor;
+    const maxTimeoutMs = Math.max(MAX_TIMEOUT_MS, 2 * baseMs);
+    if (timeoutMs <= maxTimeoutMs) return timeoutMs;
     TRANSPORT_COVERAGE.maxTimeoutReached.hit();
-    return longestMs;
+    return maxTimeoutMs;
   }
 
   /**
@@ -112,23 +112,23 @@ export class RttEstimator {
    * Protocols").
    */
   get firstTimeoutMs(): Millis {
-    return this.timeoutMs(this.#timeouts);
+    return this.timeoutMs(this.#timeoutCount);
   }
 
   onTimeout(): void {
-    this.#timeouts++;
+    this.#timeoutCount++;
   }
 
   /**
-   * Records that a gap was filled by a reordered segment after `lateMs`, or by a repair (0).
+   * Records that a gap was filled by a reordered segment after `delayMs`, or by a repair (0).
    *
    * @param isSpurious Whether the reordered segment had already been requested.
    */
-  onGapFilled(lateMs: Millis, isSpurious: boolean, now: Millis): void {
+  onGapFilled(delayMs: Millis, isSpurious: boolean, now: Millis): void {
     if (this.#negatedMaxDelay.value === Infinity) {
       this.#negatedMaxDelay.add(-this.reorderingMs, now);
     }
-    this.#negatedMaxDelay.add(-lateMs, now);
+    this.#negatedMaxDelay.add(-delayMs, now);
     if (isSpurious) {
       this.#reorderingQuarters = Math.min(this.#reorderingQuarters + 1, MAX_REORDERING_QUARTERS);
     } else if (now > this.#spuriousAt + REORDERING_MEMORY_MS) this.#reorderingQuarters = 1;
@@ -142,12 +142,12 @@ export class RttEstimator {
    */
   get reorderingMs(): Millis {
     if (!this.isMeasured) return 1;
-    const lateMs = this.#negatedMaxDelay.value === Infinity
+    const delayMs = this.#negatedMaxDelay.value === Infinity
       ? INITIAL_REORDERING_FRACTION * this.smoothedMs
       : -REORDERING_MARGIN * this.#negatedMaxDelay.value;
     return Math.max(
       1,
-      Math.min(lateMs, this.#reorderingQuarters * this.smoothedMs / MAX_REORDERING_QUARTERS),
+      Math.min(delayMs, this.#reorderingQuarters * this.smoothedMs / MAX_REORDERING_QUARTERS),
     );
   }
 }

@@ -8,20 +8,20 @@ import { TRANSPORT_COVERAGE } from "../coverage.ts";
 import type { MemberLink } from "./member_link.ts";
 
 /**
- * With delayed acknowledgements a sample needs an immediate one, so samples are taken only this
- * often.
+ * With delayed acknowledgements, each sample costs an immediate acknowledgement, so samples are
+ * taken only this often.
  */
 const SAMPLE_INTERVAL_MS: Millis = 500;
 
 /**
- * A path that has become slower causes retransmissions, which make every sample ambiguous. This
- * many in a row are unlikely to be losses.
+ * A network path that has become slower causes retransmissions, which make every sample ambiguous.
+ * This many ambiguous samples in a row are unlikely to be caused by loss.
  */
 const MAX_AMBIGUOUS_SAMPLES = 3;
 
 export class RttSampler {
   readonly #delaysAcks: boolean;
-  #seq = 0;
+  #timedSeq = 0;
   #sentAt: Millis = -Infinity;
 
   /** @param delaysAcks Whether receivers may delay their acknowledgements. */
@@ -29,14 +29,11 @@ export class RttSampler {
     this.#delaysAcks = delaysAcks;
   }
 
-  /**
-   * Call this when segment `seq` is sent. Returns whether it is timed. All members have the
-   * segments up to `stable`.
-   */
-  start(seq: number, stable: number, links: readonly MemberLink[], now: Millis): boolean {
-    if (stable < this.#seq) return false; // Another segment is being timed.
+  /** Call this when segment `seq` is sent. Returns whether that segment is now being timed. */
+  start(seq: number, stableSeq: number, links: readonly MemberLink[], now: Millis): boolean {
+    if (stableSeq < this.#timedSeq) return false; // Another segment is being timed.
     if (this.#delaysAcks && now < this.#sentAt + SAMPLE_INTERVAL_MS) return false;
-    this.#seq = seq;
+    this.#timedSeq = seq;
     this.#sentAt = now;
     for (const link of links) {
       link.isTimed = true;
@@ -46,15 +43,15 @@ export class RttSampler {
   }
 
   /** Call this when a member's acknowledgement advances. */
-  stop(link: MemberLink, acknowledged: number, now: Millis): void {
+  stop(link: MemberLink, ackedSeq: number, now: Millis): void {
     const { isTimed, isSampleAmbiguous, roundTrip } = link;
-    if (!(isTimed || isSampleAmbiguous) || acknowledged < this.#seq) return;
+    if (!(isTimed || isSampleAmbiguous) || ackedSeq < this.#timedSeq) return;
     link.isTimed = link.isSampleAmbiguous = false;
-    const ms = now - this.#sentAt;
-    const isLate = roundTrip.isMeasured && ms > roundTrip.timeoutMs();
+    const roundTripMs = now - this.#sentAt;
+    const isLate = roundTrip.isMeasured && roundTripMs > roundTrip.timeoutMs();
     link.ambiguousSamples = isSampleAmbiguous && isLate ? link.ambiguousSamples + 1 : 0;
     link.needsRemeasuring = isLate && (isTimed || link.ambiguousSamples >= MAX_AMBIGUOUS_SAMPLES);
     if (link.needsRemeasuring) TRANSPORT_COVERAGE.estimateRemeasured.hit();
-    else if (isTimed) roundTrip.sample(ms);
+    else if (isTimed) roundTrip.sample(roundTripMs);
   }
 }

@@ -18,11 +18,11 @@ export class SegmentBuffer {
   }
 
   /**
-   * Stores segment `seq`. The caller keeps all stored numbers within `first` to `first +
-   * maxCapacity - 1`, where `first` is the lowest still needed.
+   * Stores segment `seq`. The caller keeps all stored numbers within `firstSeq` to `firstSeq +
+   * maxCapacity - 1`, where `firstSeq` is the lowest still needed.
    */
-  put(first: number, seq: number, time: number, kind: number, payload: Uint8Array): void {
-    if (seq - first > this.#mask) this.#grow(first, seq);
+  put(firstSeq: number, seq: number, time: number, kind: number, payload: Uint8Array): void {
+    if (seq - firstSeq > this.#mask) this.#grow(firstSeq, seq);
     const i = seq & this.#mask;
     this.#seqs[i] = seq;
     this.#times[i] = time;
@@ -53,10 +53,10 @@ export class SegmentBuffer {
     if (this.has(seq)) this.#payloads[seq & this.#mask] = undefined;
   }
 
-  #grow(first: number, seq: number): void {
+  #grow(firstSeq: number, seq: number): void {
     const oldMask = this.#mask;
     let capacity = oldMask + 1;
-    while (seq - first >= capacity) capacity *= 2;
+    while (seq - firstSeq >= capacity) capacity *= 2;
     if (capacity > this.#maxCapacity) {
       throw new RangeError(`Segment ${seq} is beyond the window of ${this.#maxCapacity}`);
     }
@@ -69,13 +69,13 @@ export class SegmentBuffer {
     this.#times = new Float64Array(capacity);
     this.#kinds = new Uint8Array(capacity);
     this.#payloads = new Array(capacity).fill(undefined);
-    for (let s = first; s <= first + oldMask; s++) {
-      const from = s & oldMask;
-      const to = s & this.#mask;
-      this.#seqs[to] = seqs[from]!;
-      this.#times[to] = times[from]!;
-      this.#kinds[to] = kinds[from]!;
-      this.#payloads[to] = payloads[from];
+    for (let s = firstSeq; s <= firstSeq + oldMask; s++) {
+      const oldIndex = s & oldMask;
+      const newIndex = s & this.#mask;
+      this.#seqs[newIndex] = seqs[oldIndex]!;
+      this.#times[newIndex] = times[oldIndex]!;
+      this.#kinds[newIndex] = kinds[oldIndex]!;
+      this.#payloads[newIndex] = payloads[oldIndex];
     }
   }
 }

@@ -5,8 +5,8 @@ import type { Millis } from "../../../base/process.ts";
 /** The minimum of the recent samples. A sample expires after one to two windows. */
 export class WindowedMin {
   readonly #windowMs: Millis;
-  #value = Infinity;
-  #next = Infinity;
+  #currentMin = Infinity;
+  #nextMin = Infinity;
   #rotateAt: Millis = -Infinity;
   #nextCount = 0;
 
@@ -19,20 +19,20 @@ export class WindowedMin {
 
   /** Infinity if there are no samples. */
   get value(): number {
-    return this.#value;
+    return this.#currentMin;
   }
 
   add(value: number, now: Millis): void {
     if (now >= this.#rotateAt) {
-      this.#value = this.#next;
-      this.#next = Infinity;
+      this.#currentMin = this.#nextMin;
+      this.#nextMin = Infinity;
       this.count = this.#nextCount;
       this.#nextCount = 0;
       this.#rotateAt = now + this.#windowMs;
     }
     this.count++;
     this.#nextCount++;
-    this.#next = Math.min(this.#next, value);
-    this.#value = Math.min(this.#value, value);
+    this.#nextMin = Math.min(this.#nextMin, value);
+    this.#currentMin = Math.min(this.#currentMin, value);
   }
 }

@@ -11,14 +11,14 @@ import type { FailureDetector } from "./failure_detector.ts";
 const STAGGER_MS: Millis = 50;
 
 /** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
-const TAKEOVER_MS: Millis = 600;
+const TAKEOVER_TIMEOUT_MS: Millis = 600;
 
 export class CoordinatorTimer {
   readonly #self: ProcessId;
   readonly #detector: FailureDetector;
   /** The other member whose ballot this one follows; -1 if none. */
   #coordinator: ProcessId = -1;
-  #triedAt: Millis = -Infinity;
+  #lastAttemptAt: Millis = -Infinity;
 
   /**
    * When this member starts coordinating, unless another does first; Infinity if no view change is
@@ -34,7 +34,7 @@ export class CoordinatorTimer {
   /** Postpones this member's attempt, because another member coordinates. */
   deferTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
     this.#coordinator = coordinator;
-    this.at = now + TAKEOVER_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
+    this.at = now + TAKEOVER_TIMEOUT_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
   }
 
   /** Like `deferTo`, for a coordinator that this member may not be able to reach. */
@@ -55,18 +55,18 @@ export class CoordinatorTimer {
     if (isCoordinatorLost) this.#coordinator = -1;
     if (isNeeded && this.at === Infinity) this.at = now + this.#staggerMs(roundTripMs);
     // Members that suspect each other would otherwise outbid each other at the speed of the network.
-    this.at = Math.max(this.at, this.#triedAt + STAGGER_MS);
+    this.at = Math.max(this.at, this.#lastAttemptAt + STAGGER_MS);
     if (now < this.at) return false;
-    this.#triedAt = now;
+    this.#lastAttemptAt = now;
     this.at = Infinity;
     this.#coordinator = -1;
     return true;
   }
 
-  /** Returns the time that the preceding members get. */
+  /** Returns how long this member waits for the preceding members to start. */
   #staggerMs(roundTripMs: Millis): Millis {
-    let before = 0;
-    for (let p = 0; p < this.#self; p++) if (!this.#detector.isSuspected(p)) before++;
-    return before * (STAGGER_MS + roundTripMs);
+    let precedingCount = 0;
+    for (let p = 0; p < this.#self; p++) if (!this.#detector.isSuspected(p)) precedingCount++;
+    return precedingCount * (STAGGER_MS + roundTripMs);
   }
 }

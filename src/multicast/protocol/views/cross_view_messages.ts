@@ -18,12 +18,12 @@ import type { ViewSyncOutbox } from "./view_sync_outbox.ts";
 class MessageCounts {
   /** The messages that the group delivered before the current view. */
   delivered: ReadonlyMap<number, number> = new Map();
-  readonly #received = new Map<number, number>();
+  readonly #receivedCounts = new Map<number, number>();
   /**
-   * The messages that this process had delivered when it was excluded. The counts may exceed the
-   * group's, even after another exclusion.
+   * The messages that this process had delivered when it was excluded. These counts may stay above
+   * the group's across several exclusions.
    */
-  readonly #ahead = new Map<number, number>();
+  readonly #aheadCounts = new Map<number, number>();
 
   /** The sum of `delivered`. */
   deliveredTotal = 0;
@@ -33,12 +33,12 @@ class MessageCounts {
 
   /** Returns the number of messages received from each member of the view, by position. */
   receivedByPosition({ members }: View): number[] {
-    return members.map(({ id }) => this.#received.get(id) ?? 0);
+    return members.map(({ id }) => this.#receivedCounts.get(id) ?? 0);
   }
 
-  /** Whether this process delivered the message before the group did. */
+  /** Whether this process already delivered the message before it was excluded. */
   isDuplicate(sender: number, seq: number): boolean {
-    return this.#ahead.size > 0 && seq <= (this.#ahead.get(sender) ?? 0);
+    return this.#aheadCounts.size > 0 && seq <= (this.#aheadCounts.get(sender) ?? 0);
   }
 
   /** Adds the counts of a view that has ended. */
@@ -50,7 +50,7 @@ class MessageCounts {
     const delivered = new Map(this.delivered);
     for (const [p, { id }] of members.entries()) {
       if (hasState) delivered.set(id, deliveredCounts[p]!);
-      this.#received.set(id, receivedCounts[p]!);
+      this.#receivedCounts.set(id, receivedCounts[p]!);
     }
     this.setDelivered({ delivered });
   }
@@ -62,23 +62,25 @@ class MessageCounts {
 
   /** The counts that are higher at this process than in the group. */
   get ahead(): ReadonlyMap<number, number> {
-    return new Map([...this.#ahead].filter(([id, count]) => count > (this.delivered.get(id) ?? 0)));
+    return new Map(
+      [...this.#aheadCounts].filter(([id, count]) => count > (this.delivered.get(id) ?? 0)),
+    );
   }
 
   /** Records that the application already has these messages, whatever the group has delivered. */
   skip(counts: ReadonlyMap<number, number>): void {
     for (const [id, count] of counts) {
-      this.#ahead.set(id, Math.max(count, this.#ahead.get(id) ?? 0));
+      this.#aheadCounts.set(id, Math.max(count, this.#aheadCounts.get(id) ?? 0));
     }
   }
 
-  setDelivered({ delivered }: Pick<GroupState, "delivered">): void {
-    this.delivered = delivered;
-    this.deliveredTotal = sum(delivered.values());
+  setDelivered({ delivered: deliveredCounts }: Pick<GroupState, "delivered">): void {
+    this.delivered = deliveredCounts;
+    this.deliveredTotal = sum(deliveredCounts.values());
   }
 }
 
-const EMPTY = new Uint8Array(0);
+const EMPTY_STATE = new Uint8Array(0);
 
 export class CrossViewMessages {
   readonly #application: ViewSyncOutbox;
@@ -86,12 +88,12 @@ export class CrossViewMessages {
   /** The latest own message that was reported to the application as multicast. */
   #reportedSeq = 0;
   /** This process's logical clock in earlier views, which may have been ahead of the others'. */
-  #time = 0;
+  #logicalTime = 0;
   #roundTripMs: Millis = 0;
   #contactAt: Millis = -Infinity;
 
   readonly counts = new MessageCounts();
-  /** Receives a view's output, and passes on to the application what it hasn't seen yet. */
+  /** Receives a view's output, and passes it on to the application without duplicates. */
   readonly outbox: Pick<ViewOutbox, "multicasted" | "received" | "deliver">;
   /** Whether `stop` has been called. */
   isStopping = false;
@@ -135,27 +137,27 @@ export class CrossViewMessages {
   }
 
   /** Multicasts the messages that the last view didn't deliver, and then the stop marker. */
-  sendPending(current: ViewProcess, now: Millis): void {
-    while (this.canSendPending(current)) {
-      if (this.#queue.waitingCount > 0) current.process.multicast(this.#queue.take(), now);
-      else current.process.stop(now);
+  sendPending(viewProcess: ViewProcess, now: Millis): void {
+    while (this.canSendPending(viewProcess)) {
+      if (this.#queue.waitingCount > 0) viewProcess.process.multicast(this.#queue.take(), now);
+      else viewProcess.process.stop(now);
     }
   }
 
   /**
    * Multicasts a new message and returns its number.
    *
-   * @throws {RangeError} As `GroupProcess.multicast`.
+   * @throws {RangeError} In the same cases as `GroupProcess.multicast`.
    */
   multicast(payload: Uint8Array, { process }: ViewProcess, now: Millis): number {
-    const number = this.#queue.push(payload);
+    const seq = this.#queue.push(payload);
     try {
       process.multicast(this.#queue.take(), now);
     } catch (error) {
       this.#queue.dropRejected();
       throw error;
     }
-    return number;
+    return seq;
   }
 
   /** Settles this process's first `count` messages. */
@@ -169,7 +171,7 @@ export class CrossViewMessages {
    * @param includesApplication Whether a joiner needs the application's state.
    */
   state(includesApplication: boolean): GroupState {
-    const application = includesApplication ? this.#application.save() : EMPTY;
+    const application = includesApplication ? this.#application.save() : EMPTY_STATE;
     return { delivered: this.counts.delivered, ahead: this.counts.ahead, application };
   }
 
@@ -180,7 +182,7 @@ export class CrossViewMessages {
   startView(view: View, time: number, state: GroupState | null): ViewStart {
     this.#queue.rewind();
     return {
-      time: Math.max(time, this.#time),
+      time: Math.max(time, this.#logicalTime),
       state,
       received: this.counts.receivedByPosition(view),
       roundTripMs: this.#roundTripMs,
@@ -189,8 +191,8 @@ export class CrossViewMessages {
   }
 
   /**
-   * Applies a transferred state. The group may have delivered messages without process `self`,
-   * including its own.
+   * Applies a transferred state. The group may have delivered messages while process `self` was
+   * absent, including messages sent by `self`.
    */
   restore(state: GroupState, self: number): void {
     this.counts.setDelivered(state);
@@ -200,10 +202,10 @@ export class CrossViewMessages {
   }
 
   /** Keeps the counts, the clock and the measurements of a view that has ended. */
-  endView(ended: ViewProcess): void {
-    this.counts.add(ended);
-    this.#time = Math.max(this.#time, ended.process.time);
-    this.#roundTripMs = ended.roundTripMs || this.#roundTripMs;
-    this.#contactAt = ended.contactAt;
+  endView(endedView: ViewProcess): void {
+    this.counts.add(endedView);
+    this.#logicalTime = Math.max(this.#logicalTime, endedView.process.time);
+    this.#roundTripMs = endedView.roundTripMs || this.#roundTripMs;
+    this.#contactAt = endedView.contactAt;
   }
 }

@@ -18,22 +18,22 @@ import type { ViewMessageBody } from "./view_messages.ts";
 const FIRST_REMINDER_MS: Millis = 50;
 const MAX_REMINDER_MS: Millis = 500;
 
-const MAX_DECISIONS = 16;
+const MAX_RETAINED_DECISIONS = 16;
 
 /** Sends a process a message about the view with this number. */
-export type SendViewMessage = (to: Member, number: number, body: ViewMessageBody) => void;
+export type SendViewMessage = (to: Member, viewNumber: number, body: ViewMessageBody) => void;
 
 export class EndedViews {
   readonly #successors = new Map<number, Successor>();
   /** The flushes that other members may still have to complete, by view number. */
   readonly #flushes = new Map<number, Flush>();
-  readonly #reminders = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
-  readonly #searches = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
+  readonly #reminderTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
+  readonly #searchTimer = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   /**
    * The members of the ended views by ID, oldest first, limited to the maximum group size. Other
    * processes may have taken over the addresses of older ones.
    */
-  readonly #members = new Map<number, Member>();
+  readonly #formerMembers = new Map<number, Member>();
   readonly #send: SendViewMessage;
 
   constructor(send: SendViewMessage) {
@@ -41,9 +41,9 @@ export class EndedViews {
   }
 
   /** Records the decision that ended the view with this number. */
-  recordDecision(number: number, successor: Successor): void {
-    this.#successors.set(number, successor);
-    this.#successors.delete(number - MAX_DECISIONS);
+  recordDecision(viewNumber: number, successor: Successor): void {
+    this.#successors.set(viewNumber, successor);
+    this.#successors.delete(viewNumber - MAX_RETAINED_DECISIONS);
   }
 
   /** Sends the decision to all members of the view and of the next one. */
@@ -55,52 +55,58 @@ export class EndedViews {
   }
 
   /** Sends the decision to the members that aren't in the next view. */
-  notifyExcluded({ number, members }: View, successor: Successor): void {
+  notifyExcluded({ number: viewNumber, members }: View, successor: Successor): void {
     for (const member of members) {
       if (positionOf(member, successor.members) !== -1) continue;
-      this.#send(member, number, { type: "decided", successor });
+      this.#send(member, viewNumber, { type: "decided", successor });
     }
   }
 
-  /** Keeps an ended view, of which other members may still be missing segments. */
-  keep({ number, members }: View, flush: Flush | null): void {
+  /** Retains an ended view, since other members may still be missing some of its segments. */
+  keep({ number: viewNumber, members }: View, flush: Flush | null): void {
     for (const member of members) {
-      this.#members.delete(member.id);
-      this.#members.set(member.id, member);
+      this.#formerMembers.delete(member.id);
+      this.#formerMembers.set(member.id, member);
     }
-    for (const id of [...this.#members.keys()].slice(0, -MAX_GROUP_SIZE)) this.#members.delete(id);
-    if (flush !== null) this.#flushes.set(number, flush);
+    for (const id of [...this.#formerMembers.keys()].slice(0, -MAX_GROUP_SIZE)) {
+      this.#formerMembers.delete(id);
+    }
+    if (flush !== null) this.#flushes.set(viewNumber, flush);
   }
 
   /** Restarts the reminders when a new view is installed. */
   restartReminders(now: Millis): void {
-    this.#reminders.restart();
-    this.#reminders.due(now);
+    this.#reminderTimer.restart();
+    this.#reminderTimer.due(now);
   }
 
   /** Returns when to call `tick` next, while not all members have installed this view. */
-  deadlineFor({ number }: View): Millis {
+  deadlineFor({ number: viewNumber }: View): Millis {
     const flushDeadlines = [...this.#flushes.values()].map(({ deadline }) => deadline);
-    const reminder = this.#successors.has(number - 1) ? this.#reminders.at : Infinity;
-    return Math.min(reminder, ...flushDeadlines);
+    const reminderAt = this.#successors.has(viewNumber - 1) ? this.#reminderTimer.at : Infinity;
+    return Math.min(reminderAt, ...flushDeadlines);
   }
 
-  /** Serves the flushes, and repeats the decision to the `missing` members. */
-  tick({ number }: View, missing: readonly Member[], now: Millis): void {
+  /** Serves the flushes, and repeats the decision to the lagging members. */
+  tick({ number: viewNumber }: View, laggingMembers: readonly Member[], now: Millis): void {
     for (const flush of this.#flushes.values()) flush.tick(now);
-    const successor = this.#successors.get(number - 1);
-    if (successor === undefined || !this.#reminders.due(now)) return;
-    for (const member of missing) this.#send(member, number - 1, { type: "decided", successor });
+    const successor = this.#successors.get(viewNumber - 1);
+    if (successor === undefined || !this.#reminderTimer.due(now)) return;
+    for (const member of laggingMembers) {
+      this.#send(member, viewNumber - 1, { type: "decided", successor });
+    }
   }
 
   /**
    * Contacts the members of earlier views when this view has no quorum, since the group may have
    * continued among them.
    */
-  search({ number, members }: View, now: Millis): void {
-    if (!this.#searches.due(now)) return;
-    for (const [id, member] of this.#members) {
-      if (members.every((other) => other.id !== id)) this.#send(member, number, { type: "alive" });
+  search({ number: viewNumber, members }: View, now: Millis): void {
+    if (!this.#searchTimer.due(now)) return;
+    for (const [id, member] of this.#formerMembers) {
+      if (members.every((other) => other.id !== id)) {
+        this.#send(member, viewNumber, { type: "alive" });
+      }
     }
   }
 
@@ -124,13 +130,13 @@ export class EndedViews {
   }
 
   /** Answers a process that is in a different view than this one. */
-  answerOtherView(from: Member, number: number, body: ViewMessageBody, view: View): void {
-    const flush = this.#flushes.get(number);
+  answerOtherView(from: Member, viewNumber: number, body: ViewMessageBody, view: View): void {
+    const flush = this.#flushes.get(viewNumber);
     // A member that needs a flush that has already been closed can only rejoin.
-    const successor = body.type === "want" ? undefined : this.#successors.get(number);
+    const successor = body.type === "want" ? undefined : this.#successors.get(viewNumber);
     if (body.type === "want" && flush !== undefined) flush.serve(from, body.run, body.held);
-    else if (number > view.number) this.#send(from, view.number, { type: "alive" });
-    else if (successor !== undefined) this.#send(from, number, { type: "decided", successor });
+    else if (viewNumber > view.number) this.#send(from, view.number, { type: "alive" });
+    else if (successor !== undefined) this.#send(from, viewNumber, { type: "decided", successor });
     else this.#send(from, view.number, { type: "inside", members: view.members });
   }
 }

@@ -30,8 +30,8 @@ export const FIRST_HEARTBEAT_MS: Millis = 1000;
 const MONITORS_PER_MEMBER = 3;
 
 /**
- * A member that reports that it can't reach a majority counts as isolated for this many heartbeat
- * intervals.
+ * A member counts as isolated for this many heartbeat intervals after it reports that it can't
+ * reach a majority.
  */
 const ISOLATED_HEARTBEATS = 3;
 
@@ -39,7 +39,7 @@ const ISOLATED_HEARTBEATS = 3;
 const PING_AFTER_FRACTION = 0.25;
 
 /**
- * The fraction of the failure timeout that remains for a member that another one already suspects.
+ * If another member already suspects a member, only this fraction of its failure timeout remains.
  */
 const REPORTED_TIMEOUT_FRACTION = 0.2;
 
@@ -50,17 +50,18 @@ const PAUSE_THRESHOLD_MS: Millis = 20;
 const REFUTED_AFTER_MS: Millis = 1000;
 
 /**
- * This many such datagrams refute even a proof of death, since an operator can remove a live
- * member.
+ * This many such late datagrams refute even a proof of death, since an operator can remove a live
+ * member in error.
  */
 const REFUTING_DATAGRAMS = 5;
 
 /**
- * A crash counts as recent for this fraction of the failure timeout, so that the others can't have
- * timed this member out before it; and for at most `RECENT_MS` after the heartbeat that was due.
+ * The last contact with the group counts as recent for this fraction of the failure timeout: the
+ * others can't have timed this member out yet. The period ends at most `MAX_RECENT_CONTACT_MS`
+ * after the next heartbeat was due.
  */
-const RECENT_FRACTION = 0.8;
-const RECENT_MS: Millis = 1000;
+const RECENT_CONTACT_FRACTION = 0.8;
+const MAX_RECENT_CONTACT_MS: Millis = 1000;
 
 export class FailureDetector {
   readonly #self: ProcessId;
@@ -80,27 +81,27 @@ export class FailureDetector {
   #staleUntil: Millis = -Infinity;
 
   /**
-   * When all monitored members were last heard while no member was suspected, in this view or an
-   * earlier one.
+   * When this member last received from all monitored members while none was suspected, in this
+   * view or an earlier one.
    */
   contactAt: Millis = -Infinity;
 
   /**
    * @param self This member's position in the view.
-   * @param firstMs For each member, the extra time allowed for its first heartbeat.
+   * @param initialGraceMs For each member, the extra time allowed for its first heartbeat.
    */
   constructor(
     self: ProcessId,
-    firstMs: readonly Millis[],
+    initialGraceMs: readonly Millis[],
     failureTimeoutMs: Millis,
     send: (to: ProcessId, report: ViewMessageBody) => void,
     now: Millis,
   ) {
-    const size = firstMs.length;
+    const size = initialGraceMs.length;
     this.#self = self;
     this.#failureTimeoutMs = failureTimeoutMs;
     this.#send = send;
-    this.#peers = firstMs.map((ms) => new PeerState(now + ms));
+    this.#peers = initialGraceMs.map((ms) => new PeerState(now + ms));
     const offsets = Array.from(
       { length: Math.min(MONITORS_PER_MEMBER, size - 1) },
       (_, i) => i + 1,
@@ -110,7 +111,6 @@ export class FailureDetector {
     this.#heartbeatAt = this.#checkAt = size > 1 && failureTimeoutMs < Infinity ? now : Infinity;
   }
 
-  /** The heartbeat interval. */
   get heartbeatMs(): Millis {
     return this.#failureTimeoutMs / HEARTBEATS_PER_TIMEOUT;
   }
@@ -127,7 +127,7 @@ export class FailureDetector {
 
   /** The members that this one can't reach, or that are isolated. */
   get unreachable(): ProcessId[] {
-    return this.#select(({ isUnreachable }) => isUnreachable);
+    return this.#selectMembers(({ isUnreachable }) => isUnreachable);
   }
 
   /** Whether this member or another one suspects p. */
@@ -151,11 +151,11 @@ export class FailureDetector {
   }
 
   /**
-   * The members whose death was proven only long after this one had lost contact. They may have gone on
-   * without it in between.
+   * The members whose death was proven only long after this one had lost contact. They may have
+   * continued without this member in the meantime.
    */
   get deadAfterGap(): ProcessId[] {
-    return this.#select(({ isDead, diedInContact }) => isDead && !diedInContact);
+    return this.#selectMembers(({ isDead, diedInContact }) => isDead && !diedInContact);
   }
 
   /** Records a datagram from p, which counts as a heartbeat. */
@@ -164,7 +164,8 @@ export class FailureDetector {
   }
 
   /**
-   * Records that p seems to have crashed: its connection has closed, and its port refuses another.
+   * Records that p seems to have crashed: its connection has closed, and its port refuses a new
+   * one.
    */
   suspect(p: ProcessId, now: Millis): void {
     const peer = this.#peers[p]!;
@@ -187,34 +188,38 @@ export class FailureDetector {
   }
 
   /**
-   * Handles another member's report of its suspicions. A sender that hears neither this member nor
-   * a majority is treated as unreachable: it would coordinate without ever getting a quorum. A
-   * member in both lists is suspected to have crashed; one that is only in `ended` is proven dead.
+   * Handles another member's report of its suspicions. A sender that receives from neither this
+   * member nor a majority is treated as unreachable: it would coordinate without ever getting a
+   * quorum. A member in both lists is suspected to have crashed; one that is only in
+   * `crashedMembers` is proven dead.
    */
   receiveReport(
     from: ProcessId,
-    silent: readonly ProcessId[],
-    ended: readonly ProcessId[],
+    silentMembers: readonly ProcessId[],
+    crashedMembers: readonly ProcessId[],
     now: Millis,
   ): void {
-    const heard = this.#peers.filter((_, p) => !silent.includes(p) && !ended.includes(p)).length;
+    const reachableCount =
+      this.#peers.filter((_, p) => !silentMembers.includes(p) && !crashedMembers.includes(p))
+        .length;
     const sender = this.#peers[from]!;
-    const lacksQuorum = silent.includes(this.#self) && 2 * heard <= this.#peers.length;
+    const lacksQuorum = silentMembers.includes(this.#self) &&
+      2 * reachableCount <= this.#peers.length;
     if (!lacksQuorum || now >= sender.isolatedUntil) sender.lacksQuorumSince = Infinity;
     if (lacksQuorum) {
       sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
       sender.isolatedUntil = now + ISOLATED_HEARTBEATS * this.heartbeatMs;
     }
-    // Just after a partition heals, both sides briefly report the same.
-    const hasLasted = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.heartbeatMs;
-    sender.isIsolated = lacksQuorum && (heard === 1 || hasLasted);
-    for (const p of silent) if (p !== this.#self) this.#peers[p]!.isReported = true;
-    for (const p of ended) {
+    // Just after a partition heals, both sides briefly report that they have no quorum.
+    const isPersistent = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.heartbeatMs;
+    sender.isIsolated = lacksQuorum && (reachableCount === 1 || isPersistent);
+    for (const p of silentMembers) if (p !== this.#self) this.#peers[p]!.isReported = true;
+    for (const p of crashedMembers) {
       if (p === this.#self) continue;
       const peer = this.#peers[p]!;
       // Two members could otherwise keep a false report alive by repeating it to each other.
       if (peer.wasRefuted && now - peer.receivedAt < this.#failureTimeoutMs) continue;
-      if (silent.includes(p)) peer.crashSuspectedAt = Math.min(peer.crashSuspectedAt, now);
+      if (silentMembers.includes(p)) peer.crashSuspectedAt = Math.min(peer.crashSuspectedAt, now);
       else peer.isDead = true;
     }
   }
@@ -222,21 +227,19 @@ export class FailureDetector {
   /**
    * Expects a reply from all members, not only the monitored ones. Members that others already
    * suspect get less time.
-   *
-   * @param from The earliest time at which the replies can arrive.
    */
-  expectAll(from: Millis): void {
-    for (const peer of this.#peers) peer.expect(from, this.#failureTimeoutMs);
-    this.#checkAt = Math.min(this.#checkAt, this.#nextAt());
+  expectAll(earliestReplyAt: Millis): void {
+    for (const peer of this.#peers) peer.expect(earliestReplyAt, this.#failureTimeoutMs);
+    this.#checkAt = Math.min(this.#checkAt, this.#nextCheckAt());
   }
 
   /**
    * Starts pinging the silent members that this one waits for and doesn't monitor. The ticks repeat
    * the pings until they are answered.
    */
-  ping(needed: readonly ProcessId[], now: Millis): void {
+  ping(neededMembers: readonly ProcessId[], now: Millis): void {
     for (const [p, peer] of this.#peers.entries()) {
-      const isNeeded = needed.includes(p) && !this.#monitored.includes(p) && !peer.isDead;
+      const isNeeded = neededMembers.includes(p) && !this.#monitored.includes(p) && !peer.isDead;
       if (isNeeded) peer.ping(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
       else if (!peer.isSilent) peer.isPinged = false;
     }
@@ -263,11 +266,12 @@ export class FailureDetector {
     if (lateMs > PAUSE_THRESHOLD_MS) {
       for (const peer of this.#peers) peer.discountPause(lateMs, now);
     }
-    if (lateMs > this.#recentMs / 2) this.#staleUntil = now + this.#recentMs / 2;
+    if (lateMs > this.#recentContactMs / 2) this.#staleUntil = now + this.#recentContactMs / 2;
     const isHeartbeatDue = now >= this.#heartbeatAt;
     if (isHeartbeatDue) {
       this.#heartbeatAt = now + this.heartbeatMs;
-      // Repeat the report: some members may hear this one, and have to continue without it.
+      // Repeat the report: some members may still receive from this one, and have to learn that
+      // they must continue without it.
       if (this.#isIsolated) this.#isReportSent = false;
       for (const p of this.#monitors) this.#send(p, { type: "alive" });
       for (const [p, { isPinged }] of this.#peers.entries()) {
@@ -276,13 +280,13 @@ export class FailureDetector {
     }
     for (const [p, peer] of this.#peers.entries()) {
       if (now >= peer.isolatedUntil) peer.isIsolated = false;
-      if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
+      if (p === this.#self || peer.isSilent || !this.#expectsDatagramFrom(p)) continue;
       if (now < peer.timeoutAt(this.#failureTimeoutMs)) continue;
       peer.isSilent = true;
       this.#isReportSent = false;
     }
     if (!this.#isReportSent) this.#sendReport();
-    this.#checkAt = this.#nextAt();
+    this.#checkAt = this.#nextCheckAt();
     return isHeartbeatDue;
   }
 
@@ -290,73 +294,78 @@ export class FailureDetector {
    * Records which deaths were proven while this member was in contact with its group. Call it after
    * `tick`.
    *
-   * @param isOpen Whether no view change is in progress.
+   * @param isViewStable Whether no view change is in progress.
    */
-  trackContact(isOpen: boolean, now: Millis): void {
-    if (isOpen && now >= this.#staleUntil && !this.isAnySuspected) {
+  trackContact(isViewStable: boolean, now: Millis): void {
+    if (isViewStable && now >= this.#staleUntil && !this.isAnySuspected) {
       const heardAt = Math.min(now, ...this.#monitored.map((p) => this.#peers[p]!.receivedAt));
       this.contactAt = Math.max(this.contactAt, heardAt);
     }
-    if (now - this.contactAt >= this.#recentMs) return;
+    if (now - this.contactAt >= this.#recentContactMs) return;
     for (const peer of this.#peers) peer.diedInContact = peer.isDead;
   }
 
-  get #recentMs(): Millis {
-    return Math.min(RECENT_FRACTION * this.#failureTimeoutMs, this.heartbeatMs + RECENT_MS);
+  get #recentContactMs(): Millis {
+    return Math.min(
+      RECENT_CONTACT_FRACTION * this.#failureTimeoutMs,
+      this.heartbeatMs + MAX_RECENT_CONTACT_MS,
+    );
   }
 
   /** Whether this member can't reach a majority, although more members may be alive. */
   get #isIsolated(): boolean {
-    const heard = this.#peers.filter(({ isUnreachable }) => !isUnreachable).length;
-    return this.#peers.some(({ isSilent }) => isSilent) && 2 * heard <= this.#peers.length;
+    const reachableCount = this.#peers.filter(({ isUnreachable }) => !isUnreachable).length;
+    return this.#peers.some(({ isSilent }) => isSilent) && 2 * reachableCount <= this.#peers.length;
   }
 
   #sendReport(): void {
     this.#isReportSent = true;
-    // An isolated member may never be able to refute its suspicions. It reports them as silence,
-    // and to the suspects too: they may hear it, and would wait for its replies.
+    // An isolated member may never see its suspicions refuted, so it reports suspected crashes as
+    // mere silence. The suspects get the report too: they may still receive from this member, and
+    // would wait for its replies.
     const isIsolated = this.#isIsolated;
-    const isGone = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasCrashed;
+    const isReportedCrashed = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasCrashed;
     const report: ViewMessageBody = {
       type: "missed",
-      silent: this.#select(({ isSilent, hasCrashed, isDead }) =>
+      silent: this.#selectMembers(({ isSilent, hasCrashed, isDead }) =>
         (isSilent || hasCrashed) && !isDead
       ),
-      ended: this.#select(isGone),
+      ended: this.#selectMembers(isReportedCrashed),
     };
     for (const [p, peer] of this.#peers.entries()) {
-      if (p !== this.#self && !isGone(peer)) this.#send(p, report);
+      if (p !== this.#self && !isReportedCrashed(peer)) this.#send(p, report);
     }
   }
 
-  #isExpected(p: ProcessId): boolean {
+  #expectsDatagramFrom(p: ProcessId): boolean {
     const { isExpected, isPinged } = this.#peers[p]!;
     return this.#monitored.includes(p) || isExpected || isPinged;
   }
 
-  #nextAt(): Millis {
+  #nextCheckAt(): Millis {
     let at = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
     for (const [p, peer] of this.#peers.entries()) {
-      if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
+      if (p === this.#self || peer.isSilent || !this.#expectsDatagramFrom(p)) continue;
       at = Math.min(at, peer.timeoutAt(this.#failureTimeoutMs));
     }
     return at;
   }
 
-  #select(condition: (peer: PeerState) => boolean): ProcessId[] {
+  #selectMembers(condition: (peer: PeerState) => boolean): ProcessId[] {
     return this.#peers.flatMap((peer, p) => condition(peer) ? [p] : []);
   }
 }
 
 /** The detector's state for one member. */
 class PeerState {
-  #heardAt: Millis;
+  #silentSince: Millis;
   #isNew = true;
   /**
-   * When the member was first heard after its proven death, and how often since the grace period.
+   * When the first datagram arrived after the member's proven death, and how many have arrived
+   * since the grace period.
    */
-  #heardDeadAt: Millis = Infinity;
-  #heardDeadCount = 0;
+  #firstDatagramAfterDeathAt: Millis = Infinity;
+  #datagramsAfterDeath = 0;
   /**
    * The smoothed interval between heartbeats, and its deviation (Jacobson 1988, as for round
    * trips).
@@ -366,7 +375,6 @@ class PeerState {
 
   /** Whether this detector has timed the member out. */
   isSilent = false;
-  /** Whether another member has reported it as silent. */
   isReported = false;
   /** Since when the member seems to have crashed; Infinity if it doesn't. */
   crashSuspectedAt: Millis = Infinity;
@@ -380,15 +388,15 @@ class PeerState {
   /** Whether the member has reported that it can't reach a majority. */
   isIsolated = false;
   isolatedUntil: Millis = Infinity;
-  /** Since when the member has kept reporting that. */
+  /** Since when the member has continuously reported that it has no quorum. */
   lacksQuorumSince: Millis = Infinity;
   /** Whether the member owes a reply in a view change. */
   isExpected = false;
   /** Whether the member has been pinged and hasn't replied. */
   isPinged = false;
 
-  constructor(firstAt: Millis) {
-    this.#heardAt = firstAt;
+  constructor(graceEndsAt: Millis) {
+    this.#silentSince = graceEndsAt;
   }
 
   get hasCrashed(): boolean {
@@ -404,13 +412,13 @@ class PeerState {
   }
 
   recordHeartbeat(failureTimeoutMs: Millis, now: Millis): void {
-    if (this.#isNew) this.#heardAt = now;
+    if (this.#isNew) this.#silentSince = now;
     this.#isNew = false;
     // Cap the sample. A longer gap was a timeout or a local pause, and would distort the estimate.
-    const ms = Math.min(Math.max(0, now - this.#heardAt), failureTimeoutMs);
-    this.#deviationMs += (Math.abs(ms - this.#meanIntervalMs) - this.#deviationMs) / 4;
-    this.#meanIntervalMs += (ms - this.#meanIntervalMs) / 8;
-    this.#heardAt = Math.max(now, this.#heardAt);
+    const intervalMs = Math.min(Math.max(0, now - this.#silentSince), failureTimeoutMs);
+    this.#deviationMs += (Math.abs(intervalMs - this.#meanIntervalMs) - this.#deviationMs) / 4;
+    this.#meanIntervalMs += (intervalMs - this.#meanIntervalMs) / 8;
+    this.#silentSince = Math.max(now, this.#silentSince);
     this.isSilent = this.isReported = this.isPinged = false;
     this.receivedAt = now;
     this.refute(failureTimeoutMs, now);
@@ -422,36 +430,36 @@ class PeerState {
     const graceMs = Math.min(failureTimeoutMs, REFUTED_AFTER_MS);
     if (now - this.crashSuspectedAt >= graceMs) this.crashSuspectedAt = Infinity;
     if (this.isDead) {
-      this.#heardDeadAt = Math.min(this.#heardDeadAt, now);
-      if (now - this.#heardDeadAt >= graceMs) this.#heardDeadCount++;
-      if (this.#heardDeadCount < REFUTING_DATAGRAMS) return;
+      this.#firstDatagramAfterDeathAt = Math.min(this.#firstDatagramAfterDeathAt, now);
+      if (now - this.#firstDatagramAfterDeathAt >= graceMs) this.#datagramsAfterDeath++;
+      if (this.#datagramsAfterDeath < REFUTING_DATAGRAMS) return;
       this.isDead = this.diedInContact = false;
-      this.#heardDeadAt = Infinity;
-      this.#heardDeadCount = 0;
+      this.#firstDatagramAfterDeathAt = Infinity;
+      this.#datagramsAfterDeath = 0;
     }
     this.wasRefuted ||= !this.hasCrashed;
   }
 
   /** Starts pinging the member if it has been silent for `silentMs`. */
   ping(silentMs: Millis, now: Millis): void {
-    if (this.isPinged || now - this.#heardAt < silentMs) return;
+    if (this.isPinged || now - this.#silentSince < silentMs) return;
     this.isPinged = true;
-    this.#heardAt = now; // The timeout starts now, since no heartbeat was expected before.
+    this.#silentSince = now; // The timeout starts now, since no heartbeat was expected before.
   }
 
-  expect(from: Millis, failureTimeoutMs: Millis): void {
+  expect(earliestReplyAt: Millis, failureTimeoutMs: Millis): void {
     if (this.isExpected) return;
     this.isExpected = true;
     const reductionMs = this.isReported ? failureTimeoutMs * (1 - REPORTED_TIMEOUT_FRACTION) : 0;
-    this.#heardAt = Math.max(this.#heardAt, from - reductionMs);
+    this.#silentSince = Math.max(this.#silentSince, earliestReplyAt - reductionMs);
   }
 
   discountPause(lateMs: Millis, now: Millis): void {
-    this.#heardAt = Math.max(this.#heardAt, Math.min(this.#heardAt + lateMs, now));
+    this.#silentSince = Math.max(this.#silentSince, Math.min(this.#silentSince + lateMs, now));
   }
 
   /** Returns when the member times out. */
   timeoutAt(failureTimeoutMs: Millis): Millis {
-    return this.#heardAt + failureTimeoutMs + 4 * this.#deviationMs;
+    return this.#silentSince + failureTimeoutMs + 4 * this.#deviationMs;
   }
 }

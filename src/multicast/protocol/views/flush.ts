@@ -31,10 +31,9 @@ export interface FlushOutbox {
 }
 
 /** This member's outstanding request for segments. */
-interface Request {
+interface SegmentRequest {
   readonly from: ProcessId;
   readonly transfer: Transfer;
-  /** When the source last sent a frame. */
   heardAt: Millis;
   readonly retryTimer: RetryTimer;
 }
@@ -47,15 +46,15 @@ export class Flush {
   readonly #fragmentBytes: number;
   readonly #outbox: FlushOutbox;
   /** For each member, the last segment received in sequence. */
-  readonly #held: number[];
-  readonly #outgoing = new Map<number, Transfer>();
-  #request: Request | null = null;
-  #attempts = 0;
+  readonly #heldSeqs: number[];
+  readonly #outgoingTransfers = new Map<number, Transfer>();
+  #request: SegmentRequest | null = null;
+  #attemptCount = 0;
   /** The sources tried in the current rotation. */
   readonly #triedSources = new Set<ProcessId>();
 
   /** The segments received since the freeze. */
-  readonly #segments: Segment[] = [];
+  readonly #lateSegments: Segment[] = [];
 
   constructor(
     view: View,
@@ -69,12 +68,12 @@ export class Flush {
     this.#process = process;
     this.#fragmentBytes = fragmentBytes;
     this.#outbox = outbox;
-    this.#held = [...process.held];
+    this.#heldSeqs = [...process.held];
   }
 
   /** Returns the segments received since the freeze that belong to the view. */
   segmentsUpTo(cut: readonly number[]): Segment[] {
-    return this.#segments.filter(({ sender, seq }) => seq <= cut[sender]!);
+    return this.#lateSegments.filter(({ sender, seq }) => seq <= cut[sender]!);
   }
 
   /**
@@ -87,20 +86,21 @@ export class Flush {
     roundTripMs: Millis,
     now: Millis,
   ): boolean {
-    if (cut.every((seq, p) => seq <= this.#held[p]!)) return true;
+    if (cut.every((seq, p) => seq <= this.#heldSeqs[p]!)) return true;
     const request = this.#request;
     const isPending = request !== null && sources.includes(request.from);
     const timeoutMs = SOURCE_TIMEOUT_MS + 4 * roundTripMs;
     if (isPending && now < request.heardAt + timeoutMs) return false;
-    const others = sources.filter((p) => p !== this.#self);
-    if (others.length === 0) return false;
+    const otherSources = sources.filter((p) => p !== this.#self);
+    if (otherSources.length === 0) return false;
     this.#endRequest();
-    // The order of the sources can change, so a counter might pick the same dead one again.
-    if (others.every((p) => this.#triedSources.has(p))) this.#triedSources.clear();
-    const from = others.find((p) => !this.#triedSources.has(p))!;
+    // Track the tried sources: their order can change, so an index might pick the same dead one
+    // again.
+    if (otherSources.every((p) => this.#triedSources.has(p))) this.#triedSources.clear();
+    const from = otherSources.find((p) => !this.#triedSources.has(p))!;
     this.#triedSources.add(from);
-    this.#attempts++;
-    const run = transferRunNumber(this.#view, this.#self, this.#attempts);
+    this.#attemptCount++;
+    const run = transferRunNumber(this.#view, this.#self, this.#attemptCount);
     this.#request = {
       from,
       transfer: this.#openTransfer(run, from, this.#self, null),
@@ -113,9 +113,9 @@ export class Flush {
   /** Handles another member's request for the segments after `held`. */
   serve(member: Member, run: number, held: readonly number[]): void {
     const to = positionOf(member, this.#view.members);
-    if (to === -1 || this.#outgoing.has(run)) return;
+    if (to === -1 || this.#outgoingTransfers.has(run)) return;
     const parts = encodeSegmentParts(this.#segmentsAfter(held));
-    this.#outgoing.set(run, this.#openTransfer(run, this.#self, to, parts));
+    this.#outgoingTransfers.set(run, this.#openTransfer(run, this.#self, to, parts));
   }
 
   /**
@@ -130,7 +130,7 @@ export class Flush {
 
   /** Handles a frame of a transfer. Returns undefined if no transfer has this run number. */
   receive(run: number, frame: Frame, now: Millis): boolean | undefined {
-    const transfer = this.#transfers().find((each) => each.run === run);
+    const transfer = this.#transfers().find((candidate) => candidate.run === run);
     if (this.#request !== null && this.#request.transfer === transfer) this.#request.heardAt = now;
     return transfer?.receive(frame, now);
   }
@@ -153,7 +153,7 @@ export class Flush {
       }
       this.#endRequest();
     } else if (retryTimer.due(now)) {
-      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held: this.#held });
+      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held: this.#heldSeqs });
     }
   }
 
@@ -163,14 +163,14 @@ export class Flush {
 
   #accept(segment: Segment): void {
     const { sender, seq } = segment;
-    if (seq !== (this.#held[sender] ?? Infinity) + 1) return;
-    this.#held[sender] = seq;
-    this.#segments.push(segment);
+    if (seq !== (this.#heldSeqs[sender] ?? Infinity) + 1) return;
+    this.#heldSeqs[sender] = seq;
+    this.#lateSegments.push(segment);
   }
 
   *#segmentsAfter(held: readonly number[]): Generator<Segment> {
     yield* this.#process.segmentsAfter(held);
-    for (const segment of this.#segments) {
+    for (const segment of this.#lateSegments) {
       if (segment.seq > (held[segment.sender] ?? 0)) yield segment;
     }
   }
@@ -182,8 +182,8 @@ export class Flush {
     parts: Iterable<Uint8Array> | null,
   ): Transfer {
     const pair = [this.#view.members[provider]!, this.#view.members[receiver]!];
-    const frames = this.#outbox.open(run, pair, parts === null ? 1 : 0);
-    return new Transfer(run, frames, this.#fragmentBytes, parts, true);
+    const frameOutbox = this.#outbox.open(run, pair, parts === null ? 1 : 0);
+    return new Transfer(run, frameOutbox, this.#fragmentBytes, parts, true);
   }
 
   #endRequest(): void {
@@ -194,7 +194,7 @@ export class Flush {
   #transfers(): Transfer[] {
     return [
       ...(this.#request === null ? [] : [this.#request.transfer]),
-      ...this.#outgoing.values(),
+      ...this.#outgoingTransfers.values(),
     ];
   }
 }

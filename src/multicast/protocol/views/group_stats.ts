@@ -17,7 +17,7 @@ export interface GroupStats extends GroupCounts {
   /** The number and the size of the current view; 0 without one. */
   readonly view: number;
   readonly members: number;
-  /** Whether this process is outside, or in a view without a quorum. */
+  /** Whether this process is in no view, or in a view without a quorum. */
   readonly isCutOff: boolean;
   /** The messages that can't be delivered yet. */
   readonly waiting: number;
@@ -48,16 +48,16 @@ export function collectGroupStats(
     | "undeliveredCount"
     | "paths"
   >,
-  before: GroupCounts = EMPTY_GROUP_STATS,
+  earlierCounts: GroupCounts = EMPTY_GROUP_STATS,
 ): GroupStats {
-  const { view, isCutOff, paths } = group;
+  const { view, isCutOff: hasNoQuorum, paths } = group;
   return {
     view: view?.number ?? 0,
     members: view?.members.length ?? 0,
-    isCutOff,
-    multicast: before.multicast + group.multicastCount,
-    delivered: before.delivered + group.deliveredCount,
-    resent: before.resent + group.retransmitted,
+    isCutOff: hasNoQuorum,
+    multicast: earlierCounts.multicast + group.multicastCount,
+    delivered: earlierCounts.delivered + group.deliveredCount,
+    resent: earlierCounts.resent + group.retransmitted,
     waiting: group.undeliveredCount,
     paths,
   };

@@ -12,19 +12,20 @@ const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 500;
 
 export class JoinClient {
-  readonly #answered = new Set<number>();
+  readonly #answeredIds = new Set<number>();
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
   /**
-   * Each request starts with the process's own ID if its address is forwarded; see `isForwarded`.
+   * The process's own ID if its address is forwarded, and otherwise empty. It precedes the IDs in
+   * each request; see `isForwarded`.
    */
-  readonly #flags: readonly number[];
+  readonly #forwardingMarker: readonly number[];
 
   /** The processes that receive the requests. */
   contacts: readonly Member[] = [];
 
   constructor({ id }: Member, isAddressForwarded: boolean) {
-    this.#flags = isAddressForwarded ? [id] : [];
+    this.#forwardingMarker = isAddressForwarded ? [id] : [];
   }
 
   /** When to call `tick` next. */
@@ -34,25 +35,28 @@ export class JoinClient {
 
   /** Starts sending requests to these contacts, which must not include this process. */
   start(contacts: readonly Member[]): void {
-    this.#answered.clear();
+    this.#answeredIds.clear();
     this.#setContacts(contacts);
   }
 
   recordAnswer({ id }: Member): void {
-    this.#answered.add(id);
+    this.#answeredIds.add(id);
   }
 
   /** Adds a group's members to the contacts. */
   addContacts(members: readonly Member[]): void {
     const isKnown = (member: Member) => this.contacts.some((other) => isSameMember(other, member));
-    const unknown = members.filter((member) => !isKnown(member));
-    if (unknown.length > 0) this.#setContacts([...this.contacts, ...unknown]);
+    const newContacts = members.filter((member) => !isKnown(member));
+    if (newContacts.length > 0) this.#setContacts([...this.contacts, ...newContacts]);
   }
 
   /** Sends the requests if they are due. */
   tick(now: Millis, send: (to: Member, body: ViewMessageBody) => void): void {
     if (this.contacts.length === 0 || !this.#retryTimer.due(now)) return;
-    const body: ViewMessageBody = { type: "join", heard: [...this.#flags, ...this.#answered] };
+    const body: ViewMessageBody = {
+      type: "join",
+      heard: [...this.#forwardingMarker, ...this.#answeredIds],
+    };
     for (const member of this.contacts) send(member, body);
   }
 

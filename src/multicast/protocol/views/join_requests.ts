@@ -36,52 +36,52 @@ interface JoinRequest {
 export class JoinRequests {
   readonly #requests = new Map<number, JoinRequest>();
   /** The IDs of the processes that are proven dead, and haven't requested to join since. */
-  readonly #dead = new Set<number>();
+  readonly #deadIds = new Set<number>();
   /** The IDs of the processes that have seemed to crash since the current view was installed. */
-  readonly #suspected = new Set<number>();
+  readonly #suspectedIds = new Set<number>();
 
   /**
-   * Handles a join request, and returns the reply or null. `heard` lists the members that have
-   * answered the joiner.
+   * Handles a join request, and returns the reply or null. `answeredIds` lists the members that
+   * have answered the joiner.
    */
   receive(
     from: Member,
-    heard: readonly number[],
-    current: CurrentView | null,
+    answeredIds: readonly number[],
+    currentView: CurrentView | null,
     now: Millis,
   ): ViewMessageBody | null {
-    const members = current?.view.members ?? [];
+    const members = currentView?.view.members ?? [];
     // A request from an earlier incarnation may arrive late.
     if (members.some(({ id, incarnation }) => id === from.id && incarnation > from.incarnation)) {
       return null;
     }
-    this.#dead.delete(from.id);
-    this.#suspected.delete(from.id);
-    // A member that still sends requests hasn't learned yet that it was admitted. If it leaves
-    // soon, that must not look like a request to rejoin.
-    if (positionOf(from, members) === -1) this.#record(from, heard, now);
-    if (current === null) return null;
+    this.#deadIds.delete(from.id);
+    this.#suspectedIds.delete(from.id);
+    // A member that still sends requests hasn't learned yet that it was admitted. Don't record
+    // these: if the member left soon, they would look like a request to rejoin.
+    if (positionOf(from, members) === -1) this.#recordRequest(from, answeredIds, now);
+    if (currentView === null) return null;
     for (const [p, member] of members.entries()) {
       if (isSameMember(member, from)) continue;
       // A process has one incarnation at a time.
-      if (member.id === from.id || hasTakenPort(from, isForwarded(from, heard), member)) {
-        current.markDead(p);
-      } else if (member.name === from.name && hasSameAddress(member, from)) current.suspect(p);
+      if (member.id === from.id || hasTakenPort(from, isForwarded(from, answeredIds), member)) {
+        currentView.markDead(p);
+      } else if (member.name === from.name && hasSameAddress(member, from)) currentView.suspect(p);
     }
-    current.wake();
+    currentView.wake();
     return { type: "inside", members };
   }
 
-  #record(member: Member, heard: readonly number[], now: Millis): void {
-    const before = this.#requests.get(member.id);
-    if (before === undefined && this.#requests.size >= MAX_REQUESTS) return;
-    if (before !== undefined && before.member.incarnation > member.incarnation) return;
+  #recordRequest(member: Member, answeredIds: readonly number[], now: Millis): void {
+    const previous = this.#requests.get(member.id);
+    if (previous === undefined && this.#requests.size >= MAX_REQUESTS) return;
+    if (previous !== undefined && previous.member.incarnation > member.incarnation) return;
     for (const { member: other } of this.#requests.values()) {
-      const isFormer = other.id !== member.id && hasSameAddress(other, member) &&
-        (other.name === member.name || !isForwarded(member, heard));
-      if (isFormer) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
+      const isPredecessor = other.id !== member.id && hasSameAddress(other, member) &&
+        (other.name === member.name || !isForwarded(member, answeredIds));
+      if (isPredecessor) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
-    this.#requests.set(member.id, { member, heard: new Set(heard), requestedAt: now });
+    this.#requests.set(member.id, { member, heard: new Set(answeredIds), requestedAt: now });
   }
 
   withdraw({ id }: Member): void {
@@ -89,35 +89,35 @@ export class JoinRequests {
   }
 
   /** Records that this member seems to have crashed. */
-  suspect({ id }: Member, current: CurrentView | null): void {
-    this.#suspected.add(id);
-    const p = current?.view.members.findIndex((member) => member.id === id) ?? -1;
-    if (p !== -1) current!.suspect(p);
+  suspect({ id }: Member, currentView: CurrentView | null): void {
+    this.#suspectedIds.add(id);
+    const p = currentView?.view.members.findIndex((member) => member.id === id) ?? -1;
+    if (p !== -1) currentView!.suspect(p);
   }
 
   /** Records that this member is proven dead. */
-  markDead({ id }: Member, current: CurrentView | null): void {
-    this.#dead.add(id);
-    if (current !== null) this.#reportDead(current);
+  markDead({ id }: Member, currentView: CurrentView | null): void {
+    this.#deadIds.add(id);
+    if (currentView !== null) this.#reportDead(currentView);
   }
 
   /**
    * Call this when a view is installed. Drops its members' requests, and passes known crashes on to
    * it.
    */
-  onViewInstalled(current: CurrentView): void {
-    for (const { id } of current.view.members) this.#requests.delete(id);
+  onViewInstalled(currentView: CurrentView): void {
+    for (const { id } of currentView.view.members) this.#requests.delete(id);
     // The view may have been decided before some of its members were known to be dead.
-    this.#reportDead(current);
-    for (const [p, { id }] of current.view.members.entries()) {
-      if (this.#suspected.has(id)) current.suspect(p);
+    this.#reportDead(currentView);
+    for (const [p, { id }] of currentView.view.members.entries()) {
+      if (this.#suspectedIds.has(id)) currentView.suspect(p);
     }
-    this.#suspected.clear(); // A false suspicion must not end every later view.
+    this.#suspectedIds.clear(); // A false suspicion must not end every later view.
   }
 
-  #reportDead(current: CurrentView): void {
-    for (const [p, { id }] of current.view.members.entries()) {
-      if (this.#dead.has(id)) current.markDead(p);
+  #reportDead(currentView: CurrentView): void {
+    for (const [p, { id }] of currentView.view.members.entries()) {
+      if (this.#deadIds.has(id)) currentView.markDead(p);
     }
   }
 
@@ -133,11 +133,11 @@ export class JoinRequests {
    * Returns the joiners that all these members have answered. A joiner that only some members can
    * reach would be excluded again immediately.
    */
-  admissible(by: readonly Member[], now: Millis): Member[] {
+  admissible(members: readonly Member[], now: Millis): Member[] {
     return this.pending(now).filter((member) => {
-      const { heard } = this.#requests.get(member.id)!;
-      return by.every(({ id }) => heard.has(id)) &&
-        !by.some((other) => isSameMember(other, member));
+      const { heard: answeredIds } = this.#requests.get(member.id)!;
+      return members.every(({ id }) => answeredIds.has(id)) &&
+        !members.some((other) => isSameMember(other, member));
     });
   }
 }

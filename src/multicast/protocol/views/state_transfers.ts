@@ -50,7 +50,6 @@ export class StateTransfers {
     return parts === null ? null : decodeStateParts(parts);
   }
 
-  /** The number of parts received so far. */
   get receivedCount(): number {
     return this.#transfers[0]?.receivedCount ?? 0;
   }
@@ -62,7 +61,7 @@ export class StateTransfers {
 
   /** Handles a frame. Returns undefined if no transfer has this run number. */
   receive(run: number, frame: Frame, now: Millis): boolean | undefined {
-    return this.#transfers.find((each) => each.run === run)?.receive(frame, now);
+    return this.#transfers.find((transfer) => transfer.run === run)?.receive(frame, now);
   }
 
   tick(now: Millis): void {
@@ -85,8 +84,8 @@ export class StateTransfers {
     this.#transfers = receivers.map((p) => {
       const run = transferRunNumber(this.#view, p);
       const pair = [members[this.#provider]!, members[p]!];
-      const frames = this.#channels.open(run, pair, state === null ? 1 : 0);
-      return new Transfer(run, frames, this.#fragmentBytes, state && encodeStateParts(state));
+      const frameOutbox = this.#channels.open(run, pair, state === null ? 1 : 0);
+      return new Transfer(run, frameOutbox, this.#fragmentBytes, state && encodeStateParts(state));
     });
   }
 }

@@ -14,8 +14,8 @@ const PROVIDER: ProcessId = 0;
 export class Transfer {
   readonly #process: GroupProcess;
   readonly #parts: Iterator<Uint8Array> | null;
-  readonly #received: Uint8Array[] = [];
-  #next: IteratorResult<Uint8Array, unknown> = { done: true, value: undefined };
+  readonly #receivedParts: Uint8Array[] = [];
+  #nextPart: IteratorResult<Uint8Array, unknown> = { done: true, value: undefined };
 
   /** The run number of its frames. */
   readonly run: number;
@@ -28,22 +28,22 @@ export class Transfer {
    */
   constructor(
     run: number,
-    frames: FrameOutbox,
+    frameOutbox: FrameOutbox,
     fragmentBytes: number,
     parts: Iterable<Uint8Array> | null,
     isReady = false,
   ) {
     this.run = run;
     this.#parts = parts?.[Symbol.iterator]() ?? null;
-    if (this.#parts !== null) this.#next = this.#parts.next();
+    if (this.#parts !== null) this.#nextPart = this.#parts.next();
     const self = parts === null ? 1 : PROVIDER;
     this.#process = new GroupProcess({ self, size: 2, order: "fifo", fragmentBytes, isReady }, {
-      send: (to, frame) => frames.send(to, frame),
-      multicast: (frame) => frames.multicast(frame),
+      send: (to, frame) => frameOutbox.send(to, frame),
+      multicast: (frame) => frameOutbox.multicast(frame),
       multicasted: () => {},
       received: () => {},
       deliver: (sender, _seq, _time, payload) => {
-        if (sender === PROVIDER && parts === null) this.#received.push(payload);
+        if (sender === PROVIDER && parts === null) this.#receivedParts.push(payload);
       },
     });
   }
@@ -55,17 +55,17 @@ export class Transfer {
 
   /** All parts, once they have arrived; null before that, and at the provider. */
   get received(): readonly Uint8Array[] | null {
-    return this.#parts === null && this.#process.finished ? this.#received : null;
+    return this.#parts === null && this.#process.finished ? this.#receivedParts : null;
   }
 
   get receivedCount(): number {
-    return this.#received.length;
+    return this.#receivedParts.length;
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
     const { state, writable, deadline } = this.#process;
-    return state === "running" && (writable || this.#next.done) ? -Infinity : deadline;
+    return state === "running" && (writable || this.#nextPart.done) ? -Infinity : deadline;
   }
 
   receive(frame: Frame, now: Millis): boolean {
@@ -77,11 +77,11 @@ export class Transfer {
     const process = this.#process;
     process.tick(now);
     if (process.state !== "running") return;
-    while (!this.#next.done && process.writable) {
-      process.multicast(this.#next.value, now);
-      this.#next = this.#parts!.next();
+    while (!this.#nextPart.done && process.writable) {
+      process.multicast(this.#nextPart.value, now);
+      this.#nextPart = this.#parts!.next();
     }
-    if (this.#next.done) process.stop(now);
+    if (this.#nextPart.done) process.stop(now);
     process.tick(now);
   }
 }

@@ -18,8 +18,9 @@ export interface GroupState {
   /** The number of delivered messages of each process, by ID. */
   readonly delivered: ReadonlyMap<number, number>;
   /**
-   * The counts that are higher in the application's state: in `fifo` and `causal` order, a provider may
-   * have delivered messages before it was excluded that the group will deliver only later.
+   * The counts that are higher in the application's state than in the group. In `fifo` and `causal`
+   * order, a provider that was once excluded may already have delivered messages that the group
+   * will deliver only later.
    */
   readonly ahead?: ReadonlyMap<number, number>;
   /** The application's serialized state. */
@@ -37,28 +38,34 @@ export function deliveredByPosition(
 export function* encodeStateParts(
   { delivered, ahead, application }: GroupState,
 ): Generator<Uint8Array> {
-  // A process that is ahead has two entries. Earlier releases read only the second.
-  const extra = [...ahead ?? []];
-  const missing = extra.filter(([id]) => !delivered.has(id)).map((
+  // A sender with an ahead count has two entries. Earlier releases read only the second.
+  const aheadEntries = [...ahead ?? []];
+  const zeroEntries = aheadEntries.filter(([id]) => !delivered.has(id)).map((
     [id],
   ): [number, number] => [id, 0]);
-  yield writePositions([...extra, ...delivered, ...missing]);
-  for (let at = 0; at < application.length; at += PART_BYTES) {
-    yield application.subarray(at, at + PART_BYTES);
+  yield writePositions([...aheadEntries, ...delivered, ...zeroEntries]);
+  for (let offset = 0; offset < application.length; offset += PART_BYTES) {
+    yield application.subarray(offset, offset + PART_BYTES);
   }
 }
 
-export function decodeStateParts([first, ...rest]: readonly Uint8Array[]): GroupState {
+export function decodeStateParts(
+  [countsPart, ...applicationParts]: readonly Uint8Array[],
+): GroupState {
   const delivered = new Map<number, number>();
   const ahead = new Map<number, number>();
   // If the part was truncated, only whole positions count.
-  for (let i = 0; first !== undefined && i + 1 <= positionCount(first); i++) {
-    const id = processAt(first, i);
+  for (let i = 0; countsPart !== undefined && i + 1 <= positionCount(countsPart); i++) {
+    const id = processAt(countsPart, i);
     if (delivered.has(id)) ahead.set(id, delivered.get(id)!);
-    delivered.set(id, seqAt(first, i));
+    delivered.set(id, seqAt(countsPart, i));
   }
-  const bytes = sumBy(rest, (part) => part.length);
-  return { delivered, ...(ahead.size > 0 && { ahead }), application: concatBytes(rest, bytes) };
+  const sizeBytes = sumBy(applicationParts, (part) => part.length);
+  return {
+    delivered,
+    ...(ahead.size > 0 && { ahead }),
+    application: concatBytes(applicationParts, sizeBytes),
+  };
 }
 
 /** Encodes each segment as one part. */
@@ -74,12 +81,12 @@ export function* encodeSegmentParts(segments: Iterable<Segment>): Generator<Uint
   }
 }
 
-/** Decodes a segment of a view of `size` members. Returns null if it is malformed. */
-export function decodeSegmentPart(part: Uint8Array, size: number): Segment | null {
+/** Decodes a segment. Returns null if it is malformed. */
+export function decodeSegmentPart(part: Uint8Array, groupSize: number): Segment | null {
   if (part.length < SEGMENT_HEADER_BYTES) return null;
   const view = new DataView(part.buffer, part.byteOffset, part.length);
   const kind = view.getUint8(8);
   const payload = part.subarray(SEGMENT_HEADER_BYTES);
-  if (kind > SegmentKind.order || !isValidPayload(kind, payload, size)) return null;
+  if (kind > SegmentKind.order || !isValidPayload(kind, payload, groupSize)) return null;
   return { sender: view.getUint32(0), seq: view.getUint32(4), kind, payload };
 }

@@ -49,8 +49,11 @@ export interface Successor {
 }
 
 /** Returns the view that follows the one with this number. */
-export function nextView({ group, number }: Pick<View, "group" | "number">, next: Successor): View {
-  return { group, number: number + 1, members: next.members, joiners: next.joiners };
+export function nextView(
+  { group, number }: Pick<View, "group" | "number">,
+  successor: Successor,
+): View {
+  return { group, number: number + 1, members: successor.members, joiners: successor.joiners };
 }
 
 /** Run numbers have 48 bits. */
@@ -60,7 +63,7 @@ const MAX_RUN_NUMBER = 2 ** 48 - 1;
 const TRANSFER_RUN_STRIDE = 2 ** 32;
 
 /** More than the number of transfers to one member in a view. */
-const MAX_ATTEMPTS = 256;
+const MAX_TRANSFER_ATTEMPTS = 256;
 
 /** Returns the run number that tags a view's frames. The first view's is the group number. */
 export function viewRunNumber({ group, number }: Pick<View, "group" | "number">): number {
@@ -69,8 +72,8 @@ export function viewRunNumber({ group, number }: Pick<View, "group" | "number">)
 
 /** Returns the run number that tags the frames of a transfer to `receiver`. */
 export function transferRunNumber(view: View, receiver: ProcessId, attempt = 0): number {
-  const transfer = (receiver + 1) * MAX_ATTEMPTS + attempt % MAX_ATTEMPTS;
-  return 1 + (viewRunNumber(view) - 1 + transfer * TRANSFER_RUN_STRIDE) % MAX_RUN_NUMBER;
+  const transferIndex = (receiver + 1) * MAX_TRANSFER_ATTEMPTS + attempt % MAX_TRANSFER_ATTEMPTS;
+  return 1 + (viewRunNumber(view) - 1 + transferIndex * TRANSFER_RUN_STRIDE) % MAX_RUN_NUMBER;
 }
 
 export interface MemberPath {
@@ -111,24 +114,24 @@ export function hasTakenPort(joiner: Member, isForwarded: boolean, earlier: Memb
 
 /** Returns the member's position, or -1. */
 export function positionOf(member: Member, members: readonly Member[]): ProcessId {
-  return members.findIndex((each) => isSameMember(each, member));
+  return members.findIndex((other) => isSameMember(other, member));
 }
 
 /**
- * Whether `present` members may decide for a view of `size`. That takes a majority, so that any two
- * quorums intersect. One of two members may also continue alone if the other is proven dead, since
- * no member is left that could decide differently.
+ * Whether the present members may decide for a view. That takes a majority, so that any two quorums
+ * intersect. One of two members may also continue alone if the other is proven dead, since no
+ * member is left that could decide differently.
  *
- * @param dead The number of members that are proven dead. A refused connection is no proof.
- * @param mayContinue Whether that exception applies to larger views too. It does if the dead had
- * decided nothing.
+ * @param deadCount The number of members that are proven dead. A refused connection is no proof.
+ * @param mayContinue Whether that exception applies to a larger view too, which is safe if the dead
+ * members had decided nothing.
  */
 export function isQuorum(
-  size: number,
-  present: number,
-  dead: number,
+  viewSize: number,
+  presentCount: number,
+  deadCount: number,
   mayContinue: () => boolean = () => false,
 ): boolean {
-  const areAllOthersDead = present > 0 && present + dead === size;
-  return 2 * present > size || (areAllOthersDead && (size === 2 || mayContinue()));
+  const areAllOthersDead = presentCount > 0 && presentCount + deadCount === viewSize;
+  return 2 * presentCount > viewSize || (areAllOthersDead && (viewSize === 2 || mayContinue()));
 }

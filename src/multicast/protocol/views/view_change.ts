@@ -53,7 +53,7 @@ export interface Suspicions {
   hasCrashed(p: ProcessId): boolean;
   /** Whether p is proven dead. */
   isDead(p: ProcessId): boolean;
-  /** Whether p has crashed, or has been silent for too long. */
+  /** Whether p has crashed, or has timed out. */
   isUnreachable(p: ProcessId): boolean;
   readonly heartbeatMs: Millis;
 }
@@ -73,25 +73,25 @@ export class ViewChange {
   readonly #context: ViewChangeContext;
   readonly #detector: Suspicions;
   /** The highest ballot seen. Lower ones are ignored. */
-  #promised = 0;
-  #accepted: Accepted | null = null;
+  #promisedBallot = 0;
+  #acceptedProposal: Accepted | null = null;
   /**
    * The proposal that this member will accept once it has the segments up to the cut, and its
    * proposer.
    */
-  #pending: (Accepted & { readonly from: ProcessId }) | null = null;
+  #pendingProposal: (Accepted & { readonly from: ProcessId }) | null = null;
   /** This member's own ballot, while it coordinates; 0 otherwise. */
-  #ballot = 0;
+  #ownBallot = 0;
   readonly #promises = new Map<ProcessId, Frozen>();
   /** The number of promises at the last check, and when it last changed. */
   #promiseCount = 0;
-  #promiseCountAt: Millis = -Infinity;
+  #promiseCountChangedAt: Millis = -Infinity;
   #proposal: Successor | null = null;
   /**
-   * The ballot of this member's latest freely chosen proposal, as opposed to one that it had to
-   * repeat.
+   * The latest ballot in which this member proposed a value of its own, rather than repeating an
+   * accepted one.
    */
-  #freeBallot = 0;
+  #ownValueBallot = 0;
   readonly #acceptors = new Set<ProcessId>();
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
@@ -108,19 +108,19 @@ export class ViewChange {
   }
 
   get isFrozen(): boolean {
-    return this.#promised > 0;
+    return this.#promisedBallot > 0;
   }
 
   /** Whether this member's ballot is the highest that it knows of. */
   get isCoordinating(): boolean {
-    return this.#ballot > 0 && this.#ballot === this.#promised && this.decided === null;
+    return this.#ownBallot > 0 && this.#ownBallot === this.#promisedBallot && this.decided === null;
   }
 
   /** The members whose replies the coordinator is waiting for. */
   get awaited(): ProcessId[] {
     if (!this.isCoordinating) return [];
-    const present = this.#proposal === null ? this.#promises : this.#acceptors;
-    return this.#members().filter((p) => !present.has(p));
+    const responders = this.#proposal === null ? this.#promises : this.#acceptors;
+    return this.#memberPositions().filter((p) => !responders.has(p));
   }
 
   /** When to call `tick` next. */
@@ -131,13 +131,13 @@ export class ViewChange {
   /** Starts coordinating, with a ballot above all that this member has seen. */
   start(): void {
     if (this.decided !== null) return;
-    const round = Math.floor(this.#promised / BALLOTS_PER_ROUND) + 1;
-    this.#ballot = round * BALLOTS_PER_ROUND + this.#self;
+    const round = Math.floor(this.#promisedBallot / BALLOTS_PER_ROUND) + 1;
+    this.#ownBallot = round * BALLOTS_PER_ROUND + this.#self;
     this.#promises.clear();
     this.#acceptors.clear();
     this.#proposal = null;
     this.#retryTimer.restart();
-    this.#promises.set(this.#self, this.#freeze(this.#ballot));
+    this.#promises.set(this.#self, this.#freeze(this.#ownBallot));
   }
 
   /** Handles a message from another member of this view. */
@@ -156,13 +156,13 @@ export class ViewChange {
       case "propose":
         return this.#receiveProposal({ ...body, from });
       case "frozen":
-        if (body.ballot === this.#ballot) this.#promises.set(from, body);
+        if (body.ballot === this.#ownBallot) this.#promises.set(from, body);
         return;
       case "accept":
-        if (body.ballot === this.#ballot) this.#acceptors.add(from);
+        if (body.ballot === this.#ownBallot) this.#acceptors.add(from);
         return;
       case "outbid":
-        if (this.#ballot > 0) this.#promised = Math.max(this.#promised, body.ballot);
+        if (this.#ownBallot > 0) this.#promisedBallot = Math.max(this.#promisedBallot, body.ballot);
         return;
     }
   }
@@ -188,7 +188,9 @@ export class ViewChange {
     if (this.#isProposalOutdated) this.start();
     if (!this.#retryTimer.due(now)) return;
     const body = this.#currentRequest();
-    for (const p of this.#members()) if (p !== this.#self) this.#context.sendViewMessage(p, body);
+    for (const p of this.#memberPositions()) {
+      if (p !== this.#self) this.#context.sendViewMessage(p, body);
+    }
   }
 
   /**
@@ -196,34 +198,34 @@ export class ViewChange {
    * still be replaced.
    */
   get #isProposalOutdated(): boolean {
-    return this.#proposal !== null && this.#freeBallot === this.#ballot &&
-      this.#staying(this.#proposal).some((p) => this.#detector.isUnreachable(p));
+    return this.#proposal !== null && this.#ownValueBallot === this.#ownBallot &&
+      this.#stayingMembers(this.#proposal).some((p) => this.#detector.isUnreachable(p));
   }
 
   #currentRequest(): ViewMessageBody {
-    const ballot = this.#ballot;
+    const ballot = this.#ownBallot;
     if (this.#proposal === null) return { type: "freeze", ballot };
     return { type: "propose", ballot, successor: this.#proposal };
   }
 
   /** If a higher ballot is known, sends it to the coordinator and returns true. */
   #rejectIfOutbid(from: ProcessId, ballot: number): boolean {
-    if (ballot >= this.#promised) return false;
-    this.#context.sendViewMessage(from, { type: "outbid", ballot: this.#promised });
+    if (ballot >= this.#promisedBallot) return false;
+    this.#context.sendViewMessage(from, { type: "outbid", ballot: this.#promisedBallot });
     return true;
   }
 
   #freeze(ballot: number): Frozen {
     const state = this.#context.freeze();
-    this.#promised = ballot;
-    return { type: "frozen", ballot, ...state, accepted: this.#accepted };
+    this.#promisedBallot = ballot;
+    return { type: "frozen", ballot, ...state, accepted: this.#acceptedProposal };
   }
 
   #receiveProposal(proposal: Accepted & { readonly from: ProcessId }): void {
     if (this.#rejectIfOutbid(proposal.from, proposal.ballot)) return;
     this.#context.freeze();
-    this.#promised = proposal.ballot;
-    this.#pending = proposal;
+    this.#promisedBallot = proposal.ballot;
+    this.#pendingProposal = proposal;
   }
 
   /**
@@ -231,35 +233,36 @@ export class ViewChange {
    * later obtain them from the acceptors.
    */
   #acceptPending(now: Millis): void {
-    if (this.#pending === null || this.decided !== null) return;
-    const { from, ballot, successor } = this.#pending;
-    if (ballot < this.#promised) this.#pending = null;
+    if (this.#pendingProposal === null || this.decided !== null) return;
+    const { from, ballot, successor } = this.#pendingProposal;
+    if (ballot < this.#promisedBallot) this.#pendingProposal = null;
     else if (this.#context.obtain(successor, [from], now)) {
-      this.#accepted = { ballot, successor };
-      this.#pending = null;
+      this.#acceptedProposal = { ballot, successor };
+      this.#pendingProposal = null;
       this.#context.sendViewMessage(from, { type: "accept", ballot });
     }
   }
 
   /** Proposes once a quorum has promised and all other members are unreachable. */
   #propose(now: Millis): void {
-    // Refresh the own promise: members that were unreachable may be back.
-    this.#promises.set(this.#self, this.#freeze(this.#ballot));
+    // Refresh this member's own promise: members that were unreachable may be back.
+    this.#promises.set(this.#self, this.#freeze(this.#ownBallot));
     // A member that has failed since its promise can't supply the segments that only it has.
     for (const p of this.#promises.keys()) {
       if (this.#detector.isUnreachable(p)) this.#promises.delete(p);
     }
     if (this.#promises.size !== this.#promiseCount) {
       this.#promiseCount = this.#promises.size;
-      this.#promiseCountAt = now;
+      this.#promiseCountChangedAt = now;
       if (hasBrokenLink(this.#promises)) this.#retryTimer.restart();
     }
     if (!this.hasQuorum(this.#promises)) return;
     if (this.awaited.some((p) => !this.#detector.isUnreachable(p))) return;
-    // Just after a partition heals, some members haven't heard each other yet. They will send
-    // updated promises.
+    // Just after a partition heals, some members still consider each other unreachable. Wait for
+    // their updated promises.
     if (
-      now < this.#promiseCountAt + 3 * this.#detector.heartbeatMs && hasBrokenLink(this.#promises)
+      now < this.#promiseCountChangedAt + 3 * this.#detector.heartbeatMs &&
+      hasBrokenLink(this.#promises)
     ) return;
     const successor = this.choose(this.#promises);
     if (successor === null) return;
@@ -268,9 +271,9 @@ export class ViewChange {
       (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
     ).map(([p]) => p);
     if (!this.#context.obtain(successor, sources, now)) return;
-    if (this.#highestAccepted(this.#promises) === null) this.#freeBallot = this.#ballot;
+    if (this.#highestAccepted(this.#promises) === null) this.#ownValueBallot = this.#ownBallot;
     this.#proposal = successor;
-    this.#accepted = { ballot: this.#ballot, successor };
+    this.#acceptedProposal = { ballot: this.#ownBallot, successor };
     this.#acceptors.add(this.#self);
     this.#retryTimer.restart();
   }
@@ -283,12 +286,14 @@ export class ViewChange {
   /** Returns the accepted proposal that may have been decided, or null. */
   #highestAccepted(promises: ReadonlyMap<ProcessId, Frozen>): Accepted | null {
     const accepted = [...promises.values()].reduce<Accepted | null>(
-      (best, { accepted: each }) => (each?.ballot ?? 0) > (best?.ballot ?? 0) ? each : best,
+      (highest, { accepted: candidate }) =>
+        (candidate?.ballot ?? 0) > (highest?.ballot ?? 0) ? candidate : highest,
       null,
     );
-    // Only this member could have decided its own proposal, and it didn't. Nothing had been decided
-    // before either, or it would have had to propose that.
-    return accepted?.ballot === this.#freeBallot ? null : accepted;
+    // A proposal from `#ownValueBallot` can be ignored. Only this member could have decided it, and
+    // didn't. No earlier value was decided either, or this member would have had to propose that
+    // value.
+    return accepted?.ballot === this.#ownValueBallot ? null : accepted;
   }
 
   /**
@@ -296,43 +301,47 @@ export class ViewChange {
    * members, since they supply the segments that the others may be missing.
    */
   protected isDecided(successor: Successor): boolean {
-    const staying = this.#staying(successor);
-    const accepted = staying.filter((p) => this.#acceptors.has(p));
-    const allReachableAccepted = staying.every((p) =>
+    const stayingMembers = this.#stayingMembers(successor);
+    const accepted = stayingMembers.filter((p) => this.#acceptors.has(p));
+    const allReachableAccepted = stayingMembers.every((p) =>
       this.#acceptors.has(p) || this.#detector.isUnreachable(p)
     );
     // If all staying members have crashed, none of them will ever accept.
-    return this.hasQuorum(this.#acceptors) && (2 * accepted.length > staying.length ||
-      (accepted.length > 0 && allReachableAccepted) || staying.every((p) =>
+    return this.hasQuorum(this.#acceptors) && (2 * accepted.length > stayingMembers.length ||
+      (accepted.length > 0 && allReachableAccepted) || stayingMembers.every((p) =>
         this.#detector.hasCrashed(p)
       ));
   }
 
   /** Returns the members of this view that are also in the next one. */
-  #staying({ members }: Successor): ProcessId[] {
-    return this.#members().filter((p) => positionOf(this.#view.members[p]!, members) !== -1);
+  #stayingMembers({ members }: Successor): ProcessId[] {
+    return this.#memberPositions().filter((p) =>
+      positionOf(this.#view.members[p]!, members) !== -1
+    );
   }
 
   /**
-   * Whether the live members among `present` are a quorum. Dead members don't count: a few could
-   * otherwise continue without the other live ones, and the segments that only the dead had would
-   * be missing.
+   * Whether the live members among `responders` are a quorum. Dead members don't count: a few live
+   * members could otherwise continue without the rest, and the segments that only the dead members
+   * had would be missing.
    */
-  protected hasQuorum(present: { has(p: ProcessId): boolean }): boolean {
-    const dead = this.#members().filter((p) => this.#detector.isDead(p));
-    const alive = this.#members().filter((p) => present.has(p) && !this.#detector.hasCrashed(p));
+  protected hasQuorum(responders: { has(p: ProcessId): boolean }): boolean {
+    const dead = this.#memberPositions().filter((p) => this.#detector.isDead(p));
+    const alive = this.#memberPositions().filter((p) =>
+      responders.has(p) && !this.#detector.hasCrashed(p)
+    );
     const size = this.#view.members.length;
     return isQuorum(size, alive.length, dead.length, () => this.#context.mayContinue(alive));
   }
 
-  #members(): ProcessId[] {
+  #memberPositions(): ProcessId[] {
     return this.#view.members.map((_, p) => p);
   }
 }
 
 /** Ballots are ordered by round, then by the coordinator's position. */
 const BALLOTS_PER_ROUND = 256;
-assert(BALLOTS_PER_ROUND > MAX_GROUP_SIZE, "no two members have the same ballot");
+assert(BALLOTS_PER_ROUND > MAX_GROUP_SIZE, "ballots must be unique per member");
 
 export function coordinatorOf(ballot: number): ProcessId {
   return ballot % BALLOTS_PER_ROUND;

@@ -1,6 +1,9 @@
 /**
  * The membership messages, before encoding: heartbeats, view changes, joining and leaving. They are
  * separate from the frames of a view.
+ *
+ * The type strings and field names are part of the wire format, so each comment gives the usual
+ * term.
  */
 
 import type { ProcessId } from "../../../base/process.ts";
@@ -22,7 +25,9 @@ export interface Frozen {
   /** The sender's logical clock. */
   readonly time: number;
   readonly accepted: Accepted | null;
-  /** The positions of the members that the sender can't reach. */
+  /**
+   * The positions of the members that the sender can't reach. The name is fixed by the wire format.
+   */
   readonly unheard: readonly ProcessId[];
   /** Whether the sender has the group's state. */
   readonly hasState: boolean;
@@ -34,8 +39,8 @@ export type ViewMessageBody =
   /** A ping, which is answered with `alive`. */
   | { readonly type: "ask" }
   /**
-   * The sender's suspicions: the silent members, and the crashed ones. The crash of a member in
-   * both lists is only suspected.
+   * A suspicion report: the members that have timed out (`silent`), and the crashed ones (`ended`).
+   * The crash of a member in both lists is only suspected.
    */
   | {
     readonly type: "missed";
@@ -61,7 +66,7 @@ export type ViewMessageBody =
    */
   | { readonly type: "join"; readonly heard: readonly number[] }
   /**
-   * The members of the sender's view: the answer to a `join`, or with view 0 an unsolicited
+   * A member list of the sender's view: the answer to a `join`, or with view 0 an unsolicited
    * announcement.
    */
   | { readonly type: "inside"; readonly members: readonly Member[] }
@@ -73,9 +78,9 @@ export type ViewMessageBody =
   /** A leave request. All of the sender's messages have been delivered. */
   | { readonly type: "leave" };
 
-/** Whether the sender of a `join` says that NAT or a proxy forwards its address to it. */
-export function isForwarded({ id }: Member, heard: readonly number[]): boolean {
-  return heard.includes(id);
+/** Whether the sender of a `join` is behind NAT or a proxy, which it marks with its own ID. */
+export function isForwarded({ id }: Member, answeredIds: readonly number[]): boolean {
+  return answeredIds.includes(id);
 }
 
 export interface ViewMessage {

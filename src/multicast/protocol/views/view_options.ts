@@ -11,8 +11,8 @@ import { planSuccessor } from "./view_proposal.ts";
 
 export interface ViewOptions extends Omit<PathOptions, "fragmentBytes"> {
   readonly order: Order;
-  /** The largest fragment in a group of `size` processes, in bytes. */
-  readonly fragmentBytes: (size: number) => number;
+  /** Returns the maximum fragment size for a group of this size. */
+  readonly fragmentBytes: (groupSize: number) => number;
   /** Overrides of the default limits. */
   readonly limits?: Partial<GroupLimits>;
   /** See `GroupOptions`. */

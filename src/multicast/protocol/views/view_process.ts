@@ -25,7 +25,7 @@ import type { ViewMessageBody } from "./view_messages.ts";
 import type { Minority, ViewOptions, ViewParts } from "./view_options.ts";
 
 /** A freeze that lasts this long without a quorum is reported. */
-const NO_QUORUM_MS: Millis = 1000;
+const NO_QUORUM_TIMEOUT_MS: Millis = 1000;
 
 /**
  * Caps the round-trip time used in timeouts. A longer one was measured while a process was paused.
@@ -48,7 +48,7 @@ export interface ViewStart {
   readonly contactAt: Millis;
 }
 
-/** The methods must not call back into the view. */
+/** The outbox of a view. Its methods must not call back into the view. */
 export interface ViewOutbox {
   /** Opens a channel for frames with this run number, between these members. */
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox;
@@ -75,38 +75,38 @@ interface BufferedEvent {
 
 export class ViewProcess implements GroupOutbox {
   readonly #outbox: ViewOutbox;
-  readonly #frames: FrameOutbox;
+  readonly #frameOutbox: FrameOutbox;
   readonly #detector: FailureDetector;
   readonly #viewChange: ViewChange;
   readonly #joinRequests: JoinRequests;
-  readonly #leaving = new Set<ProcessId>();
+  readonly #leavingMembers = new Set<ProcessId>();
   /**
    * The number of each member's messages that were delivered before this view; null until this
    * member has the group's state.
    */
   #deliveredBefore: readonly number[] | null;
   readonly #receivedBefore: readonly number[];
-  readonly #ids: readonly number[];
-  readonly #delivered: number[];
-  readonly #received: number[];
-  #buffered: BufferedEvent[] = [];
+  readonly #memberIds: readonly number[];
+  readonly #deliveredInView: number[];
+  readonly #receivedInView: number[];
+  #bufferedEvents: BufferedEvent[] = [];
   /** The largest fragment of a transfer, which is a group of two. */
   readonly #transferFragmentBytes: number;
   readonly #mayContinue: (minority: Minority) => boolean;
   /** The members that have seemed to crash since the last tick. */
-  readonly #suspects: ProcessId[] = [];
+  readonly #newSuspects: ProcessId[] = [];
   /** Null until this member freezes. */
   #flush: Flush | null = null;
   readonly #transfers: StateTransfers;
   #isFlushed = false;
-  #isAnnounced = false;
+  #isDecisionAnnounced = false;
   /** Whether a member of the next view is known to have the decision. */
-  #isHandedOver = false;
+  #isDecisionHandedOver = false;
   /** The members that have announced the decision, the latest first. */
   #announcers: readonly ProcessId[] = [];
   readonly #coordinatorTimer: CoordinatorTimer;
   /** When the membership protocols have work to do. */
-  #dueAt: Millis = -Infinity;
+  #membershipDueAt: Millis = -Infinity;
   #now: Millis;
 
   readonly view: View;
@@ -122,10 +122,10 @@ export class ViewProcess implements GroupOutbox {
     view: View,
     self: ProcessId,
     options: ViewOptions,
-    { time, state, received, roundTripMs, contactAt }: ViewStart,
+    { time, state, received, roundTripMs, contactAt: lastContactAt }: ViewStart,
     joinRequests: JoinRequests,
     outbox: ViewOutbox,
-    parts: ViewParts,
+    factories: ViewParts,
     now: Millis,
   ) {
     this.view = view;
@@ -146,11 +146,17 @@ export class ViewProcess implements GroupOutbox {
     const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
       outbox.sendViewMessage(to, body);
     const isNew = (p: ProcessId) => view.number === 1 || state === null || view.joiners.includes(p);
-    const firstMs = view.members.map((_, p) => isNew(p) ? FIRST_HEARTBEAT_MS : roundTripMs);
-    this.#detector = new FailureDetector(self, firstMs, failureTimeoutMs, sendViewMessage, now);
-    this.#detector.contactAt = contactAt;
+    const initialGraceMs = view.members.map((_, p) => isNew(p) ? FIRST_HEARTBEAT_MS : roundTripMs);
+    this.#detector = new FailureDetector(
+      self,
+      initialGraceMs,
+      failureTimeoutMs,
+      sendViewMessage,
+      now,
+    );
+    this.#detector.contactAt = lastContactAt;
     this.#coordinatorTimer = new CoordinatorTimer(self, this.#detector);
-    this.#viewChange = parts.makeViewChange(view, self, {
+    this.#viewChange = factories.makeViewChange(view, self, {
       sendViewMessage,
       freeze: () => this.#freeze(),
       plan: (promises) => {
@@ -160,27 +166,27 @@ export class ViewProcess implements GroupOutbox {
         const joiners = allHaveState ? joinRequests.admissible(present, this.#now) : [];
         const chooseCut = order === "lamport" ? Math.min : Math.max;
         const departures = {
-          leaving: [...this.#leaving].filter((p) => p !== self || !this.#isLast),
+          leaving: [...this.#leavingMembers].filter((p) => p !== self || !this.#areAllLeaving),
           hasCrashed: (p: ProcessId) => this.#detector.hasCrashed(p),
         };
-        return parts.planSuccessor(view, promises, departures, joiners, chooseCut);
+        return factories.planSuccessor(view, promises, departures, joiners, chooseCut);
       },
-      obtain: (successor, sources, at) => {
-        // In Lamport's order all staying members have the cut, so a coordinator that leaves needn't
-        // obtain it.
-        const needsCut = order !== "lamport" || this.#staying(successor).includes(self);
-        return !needsCut || this.#obtain(successor, sources, at);
+      obtain: (successor, sources, fetchAt) => {
+        // In Lamport order all staying members already have the segments up to the cut, so a
+        // leaving coordinator needn't fetch them.
+        const needsCut = order !== "lamport" || this.#stayingMembers(successor).includes(self);
+        return !needsCut || this.#fetchUpToCut(successor, sources, fetchAt);
       },
       mayContinue: (survivors) => mayContinue(this.#minority(survivors)),
     }, this.#detector);
-    this.#delivered = view.members.map(() => 0);
-    this.#received = view.members.map(() => 0);
+    this.#deliveredInView = view.members.map(() => 0);
+    this.#receivedInView = view.members.map(() => 0);
     this.#receivedBefore = received;
     this.#deliveredBefore = state === null ? null : deliveredByPosition(view.members, state);
     this.isOpen = state !== null;
-    this.#ids = view.members.map(({ id }) => id);
-    this.#frames = outbox.open(viewRunNumber(view), view.members, self);
-    this.process = parts.makeProcess(
+    this.#memberIds = view.members.map(({ id }) => id);
+    this.#frameOutbox = outbox.open(viewRunNumber(view), view.members, self);
+    this.process = factories.makeProcess(
       {
         self,
         size,
@@ -222,7 +228,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** The number of each member's messages delivered in this view and before. */
   get deliveredCounts(): readonly number[] {
-    return this.#delivered.map((count, p) => (this.#deliveredBefore?.[p] ?? 0) + count);
+    return this.#deliveredInView.map((count, p) => (this.#deliveredBefore?.[p] ?? 0) + count);
   }
 
   /** The number of this member's own messages settled in this view and before. */
@@ -232,7 +238,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** The number of each member's messages received in this view and before. */
   get receivedCounts(): readonly number[] {
-    return this.#received.map((count, p) =>
+    return this.#receivedInView.map((count, p) =>
       Math.max(this.#receivedBefore[p]!, (this.#deliveredBefore?.[p] ?? 0) + count)
     );
   }
@@ -270,8 +276,10 @@ export class ViewProcess implements GroupOutbox {
 
   /** Whether this member has been frozen for a while, and can't reach a quorum. */
   lacksQuorum(now: Millis): boolean {
-    if (now - this.frozenAt < NO_QUORUM_MS || this.#viewChange.decided !== null) return false;
-    return !this.#reachesQuorum;
+    if (now - this.frozenAt < NO_QUORUM_TIMEOUT_MS || this.#viewChange.decided !== null) {
+      return false;
+    }
+    return !this.#canReachQuorum;
   }
 
   /** The members that this one waits for. */
@@ -282,7 +290,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return Math.min(this.#dueAt, this.process.deadline);
+    return Math.min(this.#membershipDueAt, this.process.deadline);
   }
 
   /** Handles a membership message from a member of this view. */
@@ -291,12 +299,12 @@ export class ViewProcess implements GroupOutbox {
     this.#detector.recordHeartbeat(from, now);
     if (body.type === "alive") return;
     if (body.type === "ask") return this.#outbox.sendViewMessage(from, { type: "alive" });
-    this.#dueAt = -Infinity;
+    this.#membershipDueAt = -Infinity;
     switch (body.type) {
       case "missed":
         return this.#detector.receiveReport(from, body.silent, body.ended, now);
       case "leave":
-        this.#leaving.add(from);
+        this.#leavingMembers.add(from);
         return;
       case "want":
         this.#flush?.serve(this.view.members[from]!, body.run, body.held);
@@ -312,8 +320,8 @@ export class ViewProcess implements GroupOutbox {
     this.#viewChange.receive(from, body);
     if (this.#viewChange.isCoordinating || this.#viewChange.decided !== null) return;
     if (body.type !== "outbid") this.#detector.expectMonitoredOnly();
-    // Two coordinators may be unable to reach each other. The outbid one gives the other time, and
-    // keeps suspecting the members that haven't replied.
+    // Two coordinators may be unable to reach each other. The outbid coordinator gives the other
+    // one time to finish, and keeps suspecting the members that haven't replied.
     else if (isCoordinating) {
       this.#coordinatorTimer.deferToIndirect(coordinatorOf(body.ballot), this.roundTripMs, now);
     }
@@ -323,25 +331,28 @@ export class ViewProcess implements GroupOutbox {
   learnDecision(successor: Successor, from: Member): void {
     this.#viewChange.learn(successor);
     const p = positionOf(from, this.view.members);
-    if (p === -1 || positionOf(from, successor.members) !== -1) this.#isHandedOver = true;
+    if (p === -1 || positionOf(from, successor.members) !== -1) this.#isDecisionHandedOver = true;
     if (p !== -1) {
       this.#announcers = [p, ...this.#announcers.filter((q) => q !== p)];
       this.#detector.refute(p, this.#now);
     }
-    this.#dueAt = -Infinity;
+    this.#membershipDueAt = -Infinity;
   }
 
-  /** Returns a decision that this member has made, only once, so that the caller announces it. */
+  /**
+   * Returns the decision if this member made it, so that the caller can announce it. Later calls
+   * return null.
+   */
   takeDecision(): Successor | null {
     const { decided, isDecider } = this.#viewChange;
-    if (!isDecider || this.#isAnnounced) return null;
-    this.#isAnnounced = true;
+    if (!isDecider || this.#isDecisionAnnounced) return null;
+    this.#isDecisionAnnounced = true;
     return decided;
   }
 
   /**
-   * Handles a frame with this run number. Returns false if no member can have sent it, and
-   * undefined if it doesn't belong to this view.
+   * Handles a frame with this run number. Returns false if the frame is invalid, and undefined if
+   * it doesn't belong to this view.
    */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean | undefined {
     this.#now = now;
@@ -351,33 +362,33 @@ export class ViewProcess implements GroupOutbox {
       if (frame.kind === FrameKind.data) this.#flush.receiveLateFrame(frame);
       return true;
     }
-    this.#dueAt = -Infinity;
+    this.#membershipDueAt = -Infinity;
     return this.#transfers.receive(run, frame, now) ?? this.#flush?.receive(run, frame, now);
   }
 
   /** Reports that a member seems to have crashed. */
   suspect(p: ProcessId): void {
-    this.#suspects.push(p);
-    this.#dueAt = -Infinity;
+    this.#newSuspects.push(p);
+    this.#membershipDueAt = -Infinity;
   }
 
   /** Reports that a member is proven dead. */
   markDead(p: ProcessId): void {
     this.#detector.markDead(p);
-    this.#dueAt = -Infinity;
+    this.#membershipDueAt = -Infinity;
   }
 
   /** Sends a leave request to all members. */
   leave(): void {
-    if (this.#leaving.has(this.self)) return;
-    this.#leaving.add(this.self);
+    if (this.#leavingMembers.has(this.self)) return;
+    this.#leavingMembers.add(this.self);
     for (const p of this.view.members.keys()) this.#outbox.sendViewMessage(p, { type: "leave" });
-    this.#dueAt = -Infinity;
+    this.#membershipDueAt = -Infinity;
   }
 
   /** Makes the next tick check for join and leave requests. */
   wake(): void {
-    this.#dueAt = -Infinity;
+    this.#membershipDueAt = -Infinity;
   }
 
   /** Returns the transferred state once it is complete; otherwise null. */
@@ -390,11 +401,11 @@ export class ViewProcess implements GroupOutbox {
   start(state: GroupState): void {
     this.#deliveredBefore = deliveredByPosition(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
-    for (const { sender, seq, time, payload } of this.#buffered) {
+    for (const { sender, seq, time, payload } of this.#bufferedEvents) {
       if (payload === null) this.received(sender, seq, time);
       else this.deliver(sender, seq, time, payload);
     }
-    this.#buffered = [];
+    this.#bufferedEvents = [];
   }
 
   /** Delivers the view's remaining messages, up to the cut. */
@@ -417,23 +428,25 @@ export class ViewProcess implements GroupOutbox {
 
   tick(now: Millis): void {
     this.#now = now;
-    if (now >= this.#dueAt) this.#tickMembership(now);
+    if (now >= this.#membershipDueAt) this.#tickMembership(now);
     this.process.tick(now);
   }
 
   /** Runs the failure detector, the view change and the transfers. */
   #tickMembership(now: Millis): void {
-    for (const p of this.#suspects.splice(0)) this.#detector.suspect(p, now);
+    for (const p of this.#newSuspects.splice(0)) this.#detector.suspect(p, now);
     if (this.#detector.tick(now)) {
       this.process.collectGarbage();
       if (this.frozenAt === Infinity) this.#detector.ping(this.process.needed, now);
-      else if (now - this.frozenAt >= NO_QUORUM_MS && !this.#viewChange.isCoordinating) {
+      else if (now - this.frozenAt >= NO_QUORUM_TIMEOUT_MS && !this.#viewChange.isCoordinating) {
         // The coordinator may have no quorum, which this member only learns by pinging the suspects
-        // itself. If it has no quorum either, it pings all members, so that it can report the ones
-        // it can't reach.
-        const all = [...this.view.members.keys()].filter((p) => p !== this.self);
+        // itself. If this member has no quorum either, it pings all members, so that it can report
+        // which are unreachable.
+        const otherMembers = [...this.view.members.keys()].filter((p) => p !== this.self);
         this.#detector.ping(
-          this.#reachesQuorum ? all.filter((p) => this.#detector.isSuspected(p)) : all,
+          this.#canReachQuorum
+            ? otherMembers.filter((p) => this.#detector.isSuspected(p))
+            : otherMembers,
           now,
         );
       }
@@ -443,9 +456,9 @@ export class ViewProcess implements GroupOutbox {
     this.#flush?.tick(now);
     this.#viewChange.tick(now);
     const { decided } = this.#viewChange;
-    this.#isFlushed = decided !== null && this.#isDone(decided, now);
+    this.#isFlushed = decided !== null && this.#isDoneWithView(decided, now);
     this.#transfers.tick(now);
-    this.#dueAt = Math.min(
+    this.#membershipDueAt = Math.min(
       this.#detector.deadline,
       this.#viewChange.deadline,
       this.#coordinatorTimer.at,
@@ -455,27 +468,27 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Whether this member has nothing more to do in this view. */
-  #isDone(successor: Successor, now: Millis): boolean {
-    const staying = this.#staying(successor);
+  #isDoneWithView(successor: Successor, now: Millis): boolean {
+    const staying = this.#stayingMembers(successor);
     if (staying.includes(this.self)) {
-      // Members that have installed the next view are silent in this one, so only crashed ones are
-      // skipped.
+      // Members that have installed the next view are silent in this one, so skip only the crashed
+      // members as sources.
       const alive = staying.filter((p) => !this.#detector.hasCrashed(p));
-      const first = this.#announcers.filter((p) => alive.includes(p));
-      return this.#obtain(successor, [...new Set([...first, ...alive])], now);
+      const liveAnnouncers = this.#announcers.filter((p) => alive.includes(p));
+      return this.#fetchUpToCut(successor, [...new Set([...liveAnnouncers, ...alive])], now);
     }
     // If this member left immediately and its announcement were lost, the others might be too few
     // to learn the decision.
-    if (!this.#isHandedOver) this.#detector.expectAll(now);
-    return this.#isHandedOver || staying.every((p) => this.#detector.isUnreachable(p));
+    if (!this.#isDecisionHandedOver) this.#detector.expectAll(now);
+    return this.#isDecisionHandedOver || staying.every((p) => this.#detector.isUnreachable(p));
   }
 
   /** Returns whether this member has all segments up to the cut. If not, requests them. */
-  #obtain({ cut }: Successor, sources: readonly ProcessId[], now: Millis): boolean {
+  #fetchUpToCut({ cut }: Successor, sources: readonly ProcessId[], now: Millis): boolean {
     return this.#flush === null || this.#flush.obtain(cut, sources, this.roundTripMs, now);
   }
 
-  get #reachesQuorum(): boolean {
+  get #canReachQuorum(): boolean {
     const { members } = this.view;
     const present = [...members.keys()].filter((p) => !this.#detector.isUnreachable(p));
     const minority = this.#minority(present);
@@ -497,7 +510,7 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Returns the members of this view that are also in the next one. */
-  #staying({ members }: Successor): ProcessId[] {
+  #stayingMembers({ members }: Successor): ProcessId[] {
     return [...this.view.members.keys()].filter((p) =>
       positionOf(this.view.members[p]!, members) !== -1
     );
@@ -508,18 +521,18 @@ export class ViewProcess implements GroupOutbox {
     const { isCoordinating, isFrozen, decided } = this.#viewChange;
     const { roundTripMs } = this;
     // A member that can't reach a quorum would only outbid a coordinator that can.
-    const isNeeded = !isCoordinating && decided === null && (!isFrozen || this.#reachesQuorum) &&
-      (isFrozen || this.#detector.isAnySuspected || this.#leaving.size > 0 ||
-        (this.#mayAdmit && this.#admissibleJoiners().length > 0));
+    const isNeeded = !isCoordinating && decided === null && (!isFrozen || this.#canReachQuorum) &&
+      (isFrozen || this.#detector.isAnySuspected || this.#leavingMembers.size > 0 ||
+        (this.#mayAdmitJoiners && this.#admissibleJoiners().length > 0));
     if (!this.#coordinatorTimer.shouldStart(isNeeded, roundTripMs, now)) return;
     this.#viewChange.start();
     this.#detector.expectAll(now + roundTripMs);
   }
 
   /** Whether no state transfer is in progress, as far as this member can know. */
-  get #mayAdmit(): boolean {
-    const isUpToProvider = this.view.joiners.length > 0 && !this.#transfers.isProvider;
-    return this.hasState && this.isProvided && !isUpToProvider;
+  get #mayAdmitJoiners(): boolean {
+    const onlyProviderKnows = this.view.joiners.length > 0 && !this.#transfers.isProvider;
+    return this.hasState && this.isProvided && !onlyProviderKnows;
   }
 
   #admissibleJoiners(): Member[] {
@@ -527,10 +540,10 @@ export class ViewProcess implements GroupOutbox {
     return this.#joinRequests.admissible(reachable, this.#now);
   }
 
-  /** If all members want to leave, one has to be the last. */
-  get #isLast(): boolean {
+  /** Whether all reachable members want to leave. One of them then has to stay until last. */
+  get #areAllLeaving(): boolean {
     return this.view.members.every((_, p) =>
-      this.#leaving.has(p) || this.#detector.isUnreachable(p)
+      this.#leavingMembers.has(p) || this.#detector.isUnreachable(p)
     );
   }
 
@@ -556,12 +569,12 @@ export class ViewProcess implements GroupOutbox {
 
   /** @ignore */
   send(to: ProcessId, frame: Frame): void {
-    this.#frames.send(to, frame);
+    this.#frameOutbox.send(to, frame);
   }
 
   /** @ignore */
   multicast(frame: Frame): void {
-    this.#frames.multicast(frame);
+    this.#frameOutbox.multicast(frame);
   }
 
   /** @ignore */
@@ -571,23 +584,28 @@ export class ViewProcess implements GroupOutbox {
 
   /** @ignore */
   received(sender: ProcessId, seq: number, time: number): void {
-    this.#received[sender] = seq;
+    this.#receivedInView[sender] = seq;
     if (this.#deliveredBefore === null) {
-      this.#buffered.push({ sender, seq, time, payload: null });
+      this.#bufferedEvents.push({ sender, seq, time, payload: null });
       return;
     }
     const number = this.#deliveredBefore[sender]! + seq;
     if (number <= this.#receivedBefore[sender]!) return; // Already received in an earlier view.
-    this.#outbox.received(this.#ids[sender]!, number, time);
+    this.#outbox.received(this.#memberIds[sender]!, number, time);
   }
 
   /** @ignore */
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     if (this.#deliveredBefore === null) {
-      this.#buffered.push({ sender, seq, time, payload });
+      this.#bufferedEvents.push({ sender, seq, time, payload });
       return;
     }
-    this.#delivered[sender] = seq;
-    this.#outbox.deliver(this.#ids[sender]!, this.#deliveredBefore[sender]! + seq, time, payload);
+    this.#deliveredInView[sender] = seq;
+    this.#outbox.deliver(
+      this.#memberIds[sender]!,
+      this.#deliveredBefore[sender]! + seq,
+      time,
+      payload,
+    );
   }
 }

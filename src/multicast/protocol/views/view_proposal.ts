@@ -32,20 +32,20 @@ export function planSuccessor(
   const alive = [...promises].filter(([p]) => !hasCrashed(p)).sort(([p], [q]) => p - q);
   const staying = alive.filter(([p]) => !leaving.includes(p));
   // If all members want to leave, one stays a little longer, in case a process is joining.
-  const isLast = !staying.some(([, { hasState }]) => hasState);
-  const last = isLast ? alive.filter(([, { hasState }]) => hasState).slice(0, 1) : [];
-  const stayers = selectConnected(view, new Map([...staying, ...last]));
-  const withState = stayers.filter((p) => promises.get(p)!.hasState);
+  const areAllLeaving = !staying.some(([, { hasState }]) => hasState);
+  const lastMember = areAllLeaving ? alive.filter(([, { hasState }]) => hasState).slice(0, 1) : [];
+  const nextPositions = selectConnected(view, new Map([...staying, ...lastMember]));
+  const withState = nextPositions.filter((p) => promises.get(p)!.hasState);
   if (withState.length === 0) return null;
   // A member that is still waiting for the state becomes a joiner of the next view.
-  const withoutState = stayers.filter((p) => !promises.get(p)!.hasState);
+  const withoutState = nextPositions.filter((p) => !promises.get(p)!.hasState);
   const members = [
     ...[...withState, ...withoutState].map((p) => view.members[p]!),
-    ...joiners.slice(0, MAX_GROUP_SIZE - stayers.length),
+    ...joiners.slice(0, MAX_GROUP_SIZE - nextPositions.length),
   ];
   return {
     members,
-    left: leaving.filter((p) => !stayers.includes(p)),
+    left: leaving.filter((p) => !nextPositions.includes(p)),
     joiners: members.map((_, p) => p).slice(withState.length),
     cut: view.members.map((_, p) => chooseCut(...alive.map(([, { held }]) => held[p]!))),
     time: Math.max(...[...promises.values()].map(({ time }) => time)),
@@ -58,20 +58,22 @@ export function hasBrokenLink(promises: ReadonlyMap<ProcessId, Frozen>): boolean
 }
 
 /**
- * Returns members that can all reach each other, since a view in which two can't is blocked. Of two
- * such members, the one with the state stays, or else the one with fewer broken links. If that
- * leaves no majority, all stay.
+ * Returns members that can all reach each other, since a view with a broken link can't make
+ * progress. Of two members that can't reach each other, the one with the state stays, or else the
+ * one with fewer broken links. If that leaves no majority, all stay.
  */
 function selectConnected(view: View, promises: ReadonlyMap<ProcessId, Frozen>): ProcessId[] {
-  const all = [...promises.keys()];
+  const candidates = [...promises.keys()];
   const isBroken = (p: ProcessId, q: ProcessId) =>
     promises.get(p)!.unheard.includes(q) || promises.get(q)!.unheard.includes(p);
-  const brokenLinks = new Map(all.map((p) => [p, all.filter((q) => isBroken(p, q)).length]));
-  const chosen: ProcessId[] = [];
+  const brokenLinks = new Map(
+    candidates.map((p) => [p, candidates.filter((q) => isBroken(p, q)).length]),
+  );
+  const selected: ProcessId[] = [];
   const score = (p: ProcessId) =>
-    (promises.get(p)!.hasState ? all.length : 0) - brokenLinks.get(p)!;
-  for (const p of all.toSorted((a, b) => score(b) - score(a) || a - b)) {
-    if (!chosen.some((q) => isBroken(p, q))) chosen.push(p);
+    (promises.get(p)!.hasState ? candidates.length : 0) - brokenLinks.get(p)!;
+  for (const p of candidates.toSorted((a, b) => score(b) - score(a) || a - b)) {
+    if (!selected.some((q) => isBroken(p, q))) selected.push(p);
   }
-  return 2 * chosen.length > view.members.length ? chosen.sort((a, b) => a - b) : all;
+  return 2 * selected.length > view.members.length ? selected.sort((a, b) => a - b) : candidates;
 }

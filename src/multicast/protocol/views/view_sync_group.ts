@@ -47,18 +47,18 @@ export type { ViewSyncEvent, ViewSyncOutbox } from "./view_sync_outbox.ts";
 export class ViewSyncGroup {
   readonly #options: ViewOptions;
   readonly #outbox: ViewSyncOutbox;
-  readonly #parts: typeof VIEW_PARTS;
+  readonly #factories: typeof VIEW_PARTS;
   readonly #joinRequests = new JoinRequests();
   readonly #endedViews = new EndedViews((to, number, body) => this.#send(to, number, body));
   #self: Member;
-  #current: ViewProcess | null = null;
+  #viewProcess: ViewProcess | null = null;
   readonly #messages: CrossViewMessages;
   #isLeaving = false;
 
   readonly #joinClient: JoinClient;
   /** The number of the group that this process was in or wants to join; 0 for any. */
-  #group = 0;
-  #outsideSince: Millis = -Infinity;
+  #groupNumber = 0;
+  #excludedAt: Millis = -Infinity;
 
   /** The members of the last view that was reported to the application. */
   #reportedMembers: readonly Member[] = [];
@@ -71,13 +71,13 @@ export class ViewSyncGroup {
   /** The members of the view that last excluded this process. */
   successors: readonly Member[] = [];
 
-  constructor(self: Member, options: ViewOptions, outbox: ViewSyncOutbox, parts = VIEW_PARTS) {
+  constructor(self: Member, options: ViewOptions, outbox: ViewSyncOutbox, factories = VIEW_PARTS) {
     this.#self = self;
     this.#options = options;
     this.#outbox = outbox;
     this.#joinClient = new JoinClient(self, options.isAddressForwarded ?? false);
     this.#messages = new CrossViewMessages(outbox);
-    this.#parts = parts;
+    this.#factories = factories;
   }
 
   /** This process, in its current incarnation. */
@@ -85,36 +85,36 @@ export class ViewSyncGroup {
     return this.#self;
   }
 
-  /** The current view; null while this process is outside or is waiting for the state. */
+  /** The current view; null while this process isn't a member, or is waiting for the state. */
   get view(): View | null {
-    return this.#current?.hasState ? this.#current.view : null;
+    return this.#viewProcess?.hasState ? this.#viewProcess.view : null;
   }
 
   /** The number of parts of the state received so far, during a state transfer. */
   get statePartCount(): number {
-    return this.#current?.statePartCount ?? 0;
+    return this.#viewProcess?.statePartCount ?? 0;
   }
 
   /** Whether this process is in no view, and is requesting to join. */
   get isOutside(): boolean {
-    return this.#current === null;
+    return this.#viewProcess === null;
   }
 
   /** Whether this process is in no view, or in one without a quorum. */
   get isCutOff(): boolean {
-    return this.view === null || this.#current!.lacksQuorum(this.#now);
+    return this.view === null || this.#viewProcess!.lacksQuorum(this.#now);
   }
 
   /** Whether the quorum is lost permanently, because all unreachable members have crashed. */
   get hasLostQuorum(): boolean {
-    const current = this.#current;
-    return current !== null && current.lacksQuorum(this.#now) &&
-      current.unreachable.every((p) => current.hasCrashed(p));
+    const viewProcess = this.#viewProcess;
+    return viewProcess !== null && viewProcess.lacksQuorum(this.#now) &&
+      viewProcess.unreachable.every((p) => viewProcess.hasCrashed(p));
   }
 
   /** The members that this process or another member can't reach. */
   get suspected(): readonly Member[] {
-    return this.#current?.suspected ?? [];
+    return this.#viewProcess?.suspected ?? [];
   }
 
   /**
@@ -122,26 +122,26 @@ export class ViewSyncGroup {
    * view was installed.
    */
   get isOrphaned(): boolean {
-    if (this.#current === null || this.#current.hasState) return false;
-    const { view: { members, joiners }, suspected } = this.#current;
-    return members.every((member, p) => joiners.includes(p) || suspected.includes(member));
+    if (this.#viewProcess === null || this.#viewProcess.hasState) return false;
+    const { view: { members, joiners }, suspected: suspectedMembers } = this.#viewProcess;
+    return members.every((member, p) => joiners.includes(p) || suspectedMembers.includes(member));
   }
 
-  /** The surviving and the dead members of the view; null while this process is outside. */
+  /** The surviving and the dead members of the view; null while this process isn't a member. */
   get minority(): Minority | null {
-    return this.#current?.minority ?? null;
+    return this.#viewProcess?.minority ?? null;
   }
 
   /** Whether a joiner is receiving the state from this process. */
   get isProviding(): boolean {
-    return this.view !== null && !this.#current!.isProvided;
+    return this.view !== null && !this.#viewProcess!.isProvided;
   }
 
   /**
    * Whether this process's state transfers in this view are complete. A view change aborts them.
    */
   get hasProvided(): boolean {
-    return this.#current !== null && this.#current.isOpen && this.#current.isProvided;
+    return this.#viewProcess !== null && this.#viewProcess.isOpen && this.#viewProcess.isProvided;
   }
 
   /** Whether the others have, or will have, all messages of this process. */
@@ -156,27 +156,29 @@ export class ViewSyncGroup {
 
   /** Whether every member has heard from every other. */
   get ready(): boolean {
-    return this.#current !== null && this.#current.hasState && this.#current.process.ready;
+    return this.#viewProcess !== null && this.#viewProcess.hasState &&
+      this.#viewProcess.process.ready;
   }
 
   /** Whether the application may multicast now. If not, a later tick frees capacity. */
   get writable(): boolean {
-    return !this.#isLeaving && this.#current !== null && this.#messages.hasRoom(this.#current);
+    return !this.#isLeaving && this.#viewProcess !== null &&
+      this.#messages.hasRoom(this.#viewProcess);
   }
 
   /** Whether this process has delivered everything up to the last stop marker. */
   get finished(): boolean {
-    return this.#current?.isOpen === true && this.#current.process.finished;
+    return this.#viewProcess?.isOpen === true && this.#viewProcess.process.finished;
   }
 
   /** Whether every member is known to be finished. */
   get complete(): boolean {
-    return this.#current?.isOpen === true && this.#current.process.complete;
+    return this.#viewProcess?.isOpen === true && this.#viewProcess.process.complete;
   }
 
   get state(): Phase {
-    if (this.#current === null || !this.#current.hasState) return "handshake";
-    const { state } = this.#current.process;
+    if (this.#viewProcess === null || !this.#viewProcess.hasState) return "handshake";
+    const { state } = this.#viewProcess.process;
     if (this.complete) return "finished";
     if (this.#messages.isStopping) return "waiting";
     return state === "finished" ? "waiting" : state;
@@ -187,51 +189,54 @@ export class ViewSyncGroup {
   }
 
   get deliveredCount(): number {
-    const { hasState = false, process } = this.#current ?? {};
+    const { hasState = false, process } = this.#viewProcess ?? {};
     return this.#messages.counts.deliveredTotal + (hasState ? process!.deliveredCount : 0);
   }
 
   /** The number of messages that are held back, including this process's own. */
   get undeliveredCount(): number {
-    return this.#current?.process.undeliveredCount ?? 0;
+    return this.#viewProcess?.process.undeliveredCount ?? 0;
   }
 
   /** The number of retransmitted segments. */
   get retransmitted(): number {
-    return this.#messages.counts.retransmitted + (this.#current?.process.retransmitted ?? 0);
+    return this.#messages.counts.retransmitted + (this.#viewProcess?.process.retransmitted ?? 0);
   }
 
-  /** See `GroupProcess.inconsistencies`. */
+  /** See `GroupProcess.stopMarkerMismatches`. */
   get inconsistencies(): number {
-    return this.#messages.counts.inconsistencies + (this.#current?.process.inconsistencies ?? 0);
+    return this.#messages.counts.inconsistencies +
+      (this.#viewProcess?.process.inconsistencies ?? 0);
   }
 
   /** The largest of the minimum round-trip times to the members; 0 if none is measured. */
   get roundTripMs(): Millis {
-    return this.#current?.process.roundTripMs ?? 0;
+    return this.#viewProcess?.process.roundTripMs ?? 0;
   }
 
-  /** The paths to the other members, in the current view. */
+  /** The network paths to the other members of the current view. */
   get paths(): MemberPath[] {
-    return this.#current === null
+    return this.#viewProcess === null
       ? []
-      : memberPaths(this.#current.view, this.#current.process.paths);
+      : memberPaths(this.#viewProcess.view, this.#viewProcess.process.paths);
   }
 
   /** The IDs of the members that this process is waiting for. */
   get waitingFor(): number[] {
-    const current = this.#current;
-    if (current === null) return this.#joinClient.contacts.map(({ id }) => id);
-    return current.waitingFor.map((p) => current.view.members[p]!.id);
+    const viewProcess = this.#viewProcess;
+    if (viewProcess === null) return this.#joinClient.contacts.map(({ id }) => id);
+    return viewProcess.waitingFor.map((p) => viewProcess.view.members[p]!.id);
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.left) return Infinity;
-    const current = this.#current;
-    if (current === null) return this.#joinClient.deadline;
-    if (this.#messages.canSendPending(current) || current.successor !== null) return -Infinity;
-    const { process, view, deadline } = current;
+    const viewProcess = this.#viewProcess;
+    if (viewProcess === null) return this.#joinClient.deadline;
+    if (this.#messages.canSendPending(viewProcess) || viewProcess.successor !== null) {
+      return -Infinity;
+    }
+    const { process, view, deadline } = viewProcess;
     return process.ready ? deadline : Math.min(deadline, this.#endedViews.deadlineFor(view));
   }
 
@@ -242,7 +247,7 @@ export class ViewSyncGroup {
    * @param number The number of the first view.
    */
   create(group: number, members: readonly Member[], now: Millis, number = 1): void {
-    this.#group = group;
+    this.#groupNumber = group;
     const view: View = { group, number, members, joiners: [] };
     this.#installView(view, 0, this.#messages.state(false), now);
     this.#reportedMembers = members; // Founders are not reported as having joined.
@@ -254,40 +259,40 @@ export class ViewSyncGroup {
    *
    * @param group The group's number, if it is known; otherwise any group is accepted.
    */
-  join(contacts: readonly Member[], group = this.#group): void {
-    assert(this.#current === null, "a member can't join again");
-    this.#group = group;
-    this.#joinClient.start(this.#others(contacts));
+  join(contacts: readonly Member[], group = this.#groupNumber): void {
+    assert(this.#viewProcess === null, "a member can't join again");
+    this.#groupNumber = group;
+    this.#joinClient.start(this.#withoutSelf(contacts));
   }
 
   /**
-   * Multicasts a message and returns its number, counted from 1; `writable` must hold. The payload
-   * must not change afterwards.
+   * Multicasts a message and returns its number, counted from 1; `isWritable` must be true. The
+   * payload must not change afterwards.
    *
    * @throws {RangeError} The payload is too large, or the queue is full.
    */
   multicast(payload: Uint8Array, now: Millis): number {
-    return this.#messages.multicast(payload, this.#current!, now);
+    return this.#messages.multicast(payload, this.#viewProcess!, now);
   }
 
   /** Multicasts the stop marker, after all pending messages. */
   stop(now: Millis): void {
     this.#messages.isStopping = true;
-    if (this.#current !== null) this.#messages.sendPending(this.#current, now);
+    if (this.#viewProcess !== null) this.#messages.sendPending(this.#viewProcess, now);
   }
 
   /**
-   * Leaves once the others have all messages of this process, which rejoins for that if it is
-   * excluded. `left` becomes true when it is done.
+   * Leaves once the others have all messages of this process. If the process is excluded before
+   * that, it rejoins first. `hasLeft` becomes true when the leave is complete.
    */
   leave(): void {
     this.#isLeaving = true;
-    if (this.#current === null) this.left = this.#mayLeave;
-    else this.#current.wake();
+    if (this.#viewProcess === null) this.left = this.#mayLeave;
+    else this.#viewProcess.wake();
   }
 
   measureRoundTrips(now: Millis): void {
-    this.#current?.process.measureRoundTrips(now);
+    this.#viewProcess?.process.measureRoundTrips(now);
   }
 
   /** Drops the join request of a process that has turned to another group. */
@@ -299,53 +304,53 @@ export class ViewSyncGroup {
    * Reports that a member seems to have crashed, so that a majority needn't wait for its timeout.
    */
   suspect(member: Member): void {
-    this.#joinRequests.suspect(member, this.#current);
+    this.#joinRequests.suspect(member, this.#viewProcess);
   }
 
-  /** Reports that a member is proven dead, by evidence that no network device can produce. */
+  /** Reports that a member is proven dead, by evidence that a firewall or a proxy can't cause. */
   markDead(member: Member): void {
-    this.#joinRequests.markDead(member, this.#current);
+    this.#joinRequests.markDead(member, this.#viewProcess);
   }
 
-  /** Handles a membership message. Returns false if no process of this group can have sent it. */
-  receive({ group, view: number, from, body }: ViewMessage, now: Millis): boolean {
-    if (this.left || from.id === this.#self.id) return true;
-    const current = this.#current;
+  /** Handles a membership message. Returns false if the message is invalid for this group. */
+  receive({ group, view: number, from: sender, body }: ViewMessage, now: Millis): boolean {
+    if (this.left || sender.id === this.#self.id) return true;
+    const viewProcess = this.#viewProcess;
     if (body.type === "join") {
-      if (group !== 0 && current !== null && group !== current.view.group) return true;
-      const answer = this.#joinRequests.receive(from, body.heard, current, now);
-      if (answer !== null) this.#send(from, current!.view.number, answer);
+      if (group !== 0 && viewProcess !== null && group !== viewProcess.view.group) return true;
+      const answer = this.#joinRequests.receive(sender, body.heard, viewProcess, now);
+      if (answer !== null) this.#send(sender, viewProcess!.view.number, answer);
       return true;
     }
-    if (current === null) {
-      this.#receiveOutside({ group, view: number, from, body }, now);
+    if (viewProcess === null) {
+      this.#receiveAsNonMember({ group, view: number, from: sender, body }, now);
       return true;
     }
-    if (group !== current.view.group) return true; // The message concerns a former group.
+    if (group !== viewProcess.view.group) return true; // The message concerns a former group.
     if (body.type === "inside") {
-      const isExcluded = number > current.view.number &&
+      const isExcluded = number > viewProcess.view.number &&
         positionOf(this.#self, body.members) === -1;
       if (!isExcluded) return true;
-      this.#close(current);
+      this.#close(viewProcess);
       this.#handleExclusion(body.members, []);
       return true;
     }
-    if (number !== current.view.number) {
-      // The answer to an old decision would be another decision, and so on forever.
-      const isOld = body.type === "decided" && number < current.view.number;
-      if (!isOld) this.#endedViews.answerOtherView(from, number, body, current.view);
+    if (number !== viewProcess.view.number) {
+      // Don't answer an old decision: the answer would be another decision, and so on forever.
+      const isOldDecision = body.type === "decided" && number < viewProcess.view.number;
+      if (!isOldDecision) this.#endedViews.answerOtherView(sender, number, body, viewProcess.view);
       return true;
     }
-    const p = positionOf(from, current.view.members);
-    if (body.type === "decided") current.learnDecision(body.successor, from); // A joiner may learn of the decision first.
+    const p = positionOf(sender, viewProcess.view.members);
+    if (body.type === "decided") viewProcess.learnDecision(body.successor, sender); // A joiner may learn of the decision first.
     else if (p === -1) return false;
-    else current.receive(p, body, now);
+    else viewProcess.receive(p, body, now);
     return true;
   }
 
-  /** Handles a frame with this run number. Returns false if no member can have sent it. */
+  /** Handles a frame with this run number. Returns false if the frame is invalid. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean {
-    return this.#current?.receiveFrame(run, frame, now) ??
+    return this.#viewProcess?.receiveFrame(run, frame, now) ??
       this.#endedViews.receiveFrame(run, frame, now) ?? true;
   }
 
@@ -354,34 +359,36 @@ export class ViewSyncGroup {
    * response to deliveries calls this first.
    */
   advance(now: Millis): void {
-    this.#current?.process.advance(now);
+    this.#viewProcess?.process.advance(now);
   }
 
   /**
-   * Delivers the deliverable messages, sends what is due, and installs the next view once it is
-   * decided.
+   * Delivers the deliverable messages, sends the messages that are due, and installs the next view
+   * once it is decided.
    */
   tick(now: Millis): void {
     this.#now = now;
     if (this.left) return;
-    const current = this.#current;
-    if (current === null) {
+    const viewProcess = this.#viewProcess;
+    if (viewProcess === null) {
       return this.#joinClient.tick(now, (to, body) => this.#send(to, 0, body));
     }
-    this.#messages.sendPending(current, now);
-    current.tick(now);
-    if (current.hasState) this.#messages.settle(current.settledCount);
-    const state = current.takeState();
-    if (state !== null) this.#applyState(current, state);
-    if (this.#mayLeave) this.#leaveIfPossible(current);
-    if (!current.process.ready) {
-      const missing = current.process.waitingFor.map((p) => current.view.members[p]!);
-      this.#endedViews.tick(current.view, missing, now);
+    this.#messages.sendPending(viewProcess, now);
+    viewProcess.tick(now);
+    if (viewProcess.hasState) this.#messages.settle(viewProcess.settledCount);
+    const state = viewProcess.takeState();
+    if (state !== null) this.#applyState(viewProcess, state);
+    if (this.#mayLeave) this.#leaveIfPossible(viewProcess);
+    if (!viewProcess.process.ready) {
+      const laggingMembers = viewProcess.process.waitingFor.map((p) =>
+        viewProcess.view.members[p]!
+      );
+      this.#endedViews.tick(viewProcess.view, laggingMembers, now);
     } else this.#endedViews.closeFlushes();
-    if (this.#checkQuorum(current, now)) this.#endedViews.search(current.view, now);
-    const decision = current.takeDecision();
-    if (decision !== null) this.#endedViews.announce(current.view, decision);
-    if (current.successor !== null) this.#changeView(current, current.successor, now);
+    if (this.#checkQuorum(viewProcess, now)) this.#endedViews.search(viewProcess.view, now);
+    const decision = viewProcess.takeDecision();
+    if (decision !== null) this.#endedViews.announce(viewProcess.view, decision);
+    if (viewProcess.successor !== null) this.#changeView(viewProcess, viewProcess.successor, now);
   }
 
   // --- view changes
@@ -393,53 +400,53 @@ export class ViewSyncGroup {
       close: (run) => this.#outbox.close(run),
       sendViewMessage: (to, body) => this.#send(view.members[to]!, view.number, body),
     };
-    this.#group = view.group;
+    this.#groupNumber = view.group;
     this.#endedViews.restartReminders(now);
-    this.#current = new ViewProcess(
+    this.#viewProcess = new ViewProcess(
       view,
       positionOf(this.#self, view.members),
       this.#options,
       this.#messages.startView(view, time, state),
       this.#joinRequests,
       outbox,
-      this.#parts,
+      this.#factories,
       now,
     );
-    this.#joinRequests.onViewInstalled(this.#current);
+    this.#joinRequests.onViewInstalled(this.#viewProcess);
   }
 
   /** Ends the current view, and installs the next one if this process is a member of it. */
-  #changeView(current: ViewProcess, successor: Successor, now: Millis): void {
-    const { view } = current;
+  #changeView(viewProcess: ViewProcess, successor: Successor, now: Millis): void {
+    const { view } = viewProcess;
     this.#endedViews.recordDecision(view.number, successor);
     const self = positionOf(this.#self, successor.members);
     if (self !== -1) this.#endedViews.notifyExcluded(view, successor);
     const isJoiner = successor.joiners.includes(self);
     if (self !== -1 && !isJoiner) {
-      current.flush(now);
-      this.#messages.settle(current.deliveredCounts[current.self]!);
+      viewProcess.flush(now);
+      this.#messages.settle(viewProcess.deliveredCounts[viewProcess.self]!);
     }
-    this.#close(current);
-    const departures = listDepartures(view, successor, current, this.pendingJoiners(now));
+    this.#close(viewProcess);
+    const departures = listDepartures(view, successor, viewProcess, this.pendingJoiners(now));
     if (self === -1) return this.#handleExclusion(successor.members, view.members);
     const next = nextView(view, successor);
     const isProvider = self === 0 && successor.joiners.length > 0;
     const state = isJoiner ? null : this.#messages.state(isProvider);
     this.#installView(next, successor.time, state, now);
-    if (!isJoiner) this.#reportView(next, departures, current.frozenAt);
+    if (!isJoiner) this.#reportView(next, departures, viewProcess.frozenAt);
   }
 
   /** Closes the current view, and keeps the state that outlives it. */
-  #close(current: ViewProcess): void {
-    this.#endedViews.keep(current.view, current.close());
-    this.#messages.endView(current);
+  #close(viewProcess: ViewProcess): void {
+    this.#endedViews.keep(viewProcess.view, viewProcess.close());
+    this.#messages.endView(viewProcess);
   }
 
   /** Applies the transferred state, which covers all messages delivered before the current view. */
-  #applyState(current: ViewProcess, state: GroupState): void {
+  #applyState(viewProcess: ViewProcess, state: GroupState): void {
     this.#messages.restore(state, this.#self.id);
-    this.#reportView(current.view, [], this.#outsideSince);
-    current.start(state);
+    this.#reportView(viewProcess.view, [], this.#excludedAt);
+    viewProcess.start(state);
   }
 
   /** Whether this process wants to leave, and all its messages are settled. */
@@ -447,64 +454,68 @@ export class ViewSyncGroup {
     return this.#isLeaving && this.#messages.areSettled;
   }
 
-  #leaveIfPossible(current: ViewProcess): void {
-    if (!current.isProvided) return;
-    if (current.view.members.length > 1) return current.leave();
-    if (!current.isOpen) return; // A joiner is being admitted, and will need the state.
-    current.close();
+  #leaveIfPossible(viewProcess: ViewProcess): void {
+    if (!viewProcess.isProvided) return;
+    if (viewProcess.view.members.length > 1) return viewProcess.leave();
+    if (!viewProcess.isOpen) return; // A joiner is being admitted, and will need the state.
+    viewProcess.close();
     this.left = true;
   }
 
   #send(to: Member, view: number, body: ViewMessageBody): void {
     if (isSameMember(to, this.#self)) return;
-    this.#outbox.sendViewMessage(to, { group: this.#group, view, from: this.#self, body });
+    this.#outbox.sendViewMessage(to, { group: this.#groupNumber, view, from: this.#self, body });
   }
 
   // --- events for the application
 
   #reportView({ members, number }: View, left: readonly Departed[], since: Millis): void {
-    const before = this.#reportedMembers;
-    const joined = members.filter((member) => !before.some((other) => isSameMember(other, member)));
+    const previousMembers = this.#reportedMembers;
+    const joined = members.filter((member) =>
+      !previousMembers.some((other) => isSameMember(other, member))
+    );
     this.#reportedMembers = members;
     this.#outbox.onEvent({ type: "view", number, members, joined, left, since });
   }
 
   /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
-  #checkQuorum(current: ViewProcess, now: Millis): boolean {
-    const lacksQuorum = current.lacksQuorum(now);
+  #checkQuorum(viewProcess: ViewProcess, now: Millis): boolean {
+    const lacksQuorum = viewProcess.lacksQuorum(now);
     if (!lacksQuorum && this.#reportedUnreachable === "") return false;
-    const from = lacksQuorum ? current.unreachable.map((p) => current.view.members[p]!) : [];
-    const ids = from.map(({ id }) => id).join();
+    const sender = lacksQuorum
+      ? viewProcess.unreachable.map((p) => viewProcess.view.members[p]!)
+      : [];
+    const ids = sender.map(({ id }) => id).join();
     if (ids === this.#reportedUnreachable) return lacksQuorum;
     this.#reportedUnreachable = ids;
-    this.#outbox.onEvent({ type: "halted", from });
+    this.#outbox.onEvent({ type: "halted", from: sender });
     return lacksQuorum;
   }
 
-  // --- outside any view
+  // --- while not a member of any view
 
   /** Filters out all incarnations of this process. */
-  #others(members: readonly Member[]): Member[] {
+  #withoutSelf(members: readonly Member[]): Member[] {
     return members.filter(({ id }) => id !== this.#self.id);
   }
 
-  #handleExclusion(successors: readonly Member[], former: readonly Member[]): void {
+  #handleExclusion(successors: readonly Member[], formerMembers: readonly Member[]): void {
     this.successors = successors;
-    this.#current = null;
+    this.#viewProcess = null;
     this.#endedViews.closeFlushes();
     this.left = this.#mayLeave;
     if (this.left) return;
     this.#messages.counts.onExcluded();
     this.#self = { ...this.#self, incarnation: this.#self.incarnation + 1 };
-    this.#outsideSince = this.#now;
-    this.join([...successors, ...former]);
+    this.#excludedAt = this.#now;
+    this.join([...successors, ...formerMembers]);
     this.#outbox.onEvent({ type: "outside" });
   }
 
-  #receiveOutside({ group, view: number, from, body }: ViewMessage, now: Millis): void {
+  #receiveAsNonMember({ group, view: number, from: sender, body }: ViewMessage, now: Millis): void {
     if (body.type === "inside") {
-      if (number > 0) this.#joinClient.recordAnswer(from);
-      this.#joinClient.addContacts(this.#others(body.members));
+      if (number > 0) this.#joinClient.recordAnswer(sender);
+      this.#joinClient.addContacts(this.#withoutSelf(body.members));
     } else if (body.type === "decided") {
       const { successor } = body;
       const self = positionOf(this.#self, successor.members);

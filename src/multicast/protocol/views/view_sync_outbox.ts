@@ -6,7 +6,7 @@ import type { FrameOutbox } from "../frame.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewMessage } from "./view_messages.ts";
 
-/** A former member, and why it is gone. */
+/** A former member, and why it left the view. */
 export interface Departed {
   readonly member: Member;
   readonly why: Departure;
@@ -23,15 +23,15 @@ export type ViewSyncEvent =
     readonly members: readonly Member[];
     readonly joined: readonly Member[];
     readonly left: readonly Departed[];
-    /** Since when this process was blocked by the view change. */
+    /** When the view change started to block this process. */
     readonly since: Millis;
   }
   /**
    * This process has no quorum, because these members are unreachable. The list is empty when the
-   * quorum is back.
+   * quorum is back. The type string matches the `halted` event in JSON output.
    */
   | { readonly type: "halted"; readonly from: readonly Member[] }
-  /** The others have excluded this process, which is now rejoining. */
+  /** The others have excluded this process, which is now rejoining as a non-member. */
   | { readonly type: "outside" };
 
 /** The network below and the application above. The methods must not call back into the group. */
@@ -69,11 +69,11 @@ export function listDepartures(
   detector: { hasCrashed(p: ProcessId): boolean },
   joiners: readonly Member[],
 ): Departed[] {
-  const present = new Set([...successor.members, ...joiners].map(({ id }) => id));
+  const liveIds = new Set([...successor.members, ...joiners].map(({ id }) => id));
   return members.flatMap((member, p) => {
     if (positionOf(member, successor.members) !== -1) return [];
-    const hasCrashed = detector.hasCrashed(p) && !present.has(member.id);
-    const why = successor.left.includes(p) ? "left" : hasCrashed ? "ended" : "silent";
-    return [{ member, why }];
+    const hasCrashed = detector.hasCrashed(p) && !liveIds.has(member.id);
+    const reason = successor.left.includes(p) ? "left" : hasCrashed ? "ended" : "silent";
+    return [{ member, why: reason }];
   });
 }
