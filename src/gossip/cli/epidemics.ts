@@ -29,27 +29,26 @@ import {
 import type { EpidemicOptions } from "../simulator/epidemic.ts";
 import { type EpidemicMeasure, EpidemicTrials } from "../simulator/epidemic_trials.ts";
 
-/** A row of the paper's table, and our deviations from it. */
-interface PaperComparison {
+/** A row of the paper's table, and the simulation's deviations from it. */
+interface PaperRowComparison {
   readonly paper: PaperRow;
   readonly deviations: Readonly<Record<PaperMeasure, Deviation>>;
 }
 
 export class Epidemics {
-  /** The seed of all trials. */
   readonly seed: number;
-  readonly #file: string | undefined;
+  readonly #reportPath: string | undefined;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
 
   /** Picks a random seed unless one is given. `stop` interrupts the run. */
   constructor(
-    { seed, report }: Pick<CampaignOptions, "seed" | "report">,
+    { seed, report: writeReport }: Pick<CampaignOptions, "seed" | "report">,
     terminal: Terminal,
     stop: AbortSignal,
   ) {
     this.seed = seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
-    this.#file = report;
+    this.#reportPath = writeReport;
     this.#terminal = terminal;
     this.#stop = stop;
   }
@@ -62,28 +61,28 @@ export class Epidemics {
    */
   async run(
     epidemic: Omit<EpidemicOptions, "k">,
-    ks: NumberRange,
+    kRange: NumberRange,
     trialCount: (k: number) => number,
     paper: PaperTable | null = null,
   ): Promise<EpidemicTable> {
     const { mode, reaction, stop } = epidemic;
-    const kind = `${mode}, ${reaction}, ${stop}`;
-    const title = paper === null ? kind : `Table ${paper.number}: ${kind}`;
+    const variant = `${mode}, ${reaction}, ${stop}`;
+    const title = paper === null ? variant : `Table ${paper.number}: ${variant}`;
     const rows: EpidemicRow[] = [];
-    for (let k = ks.first; k <= ks.last; k++) {
+    for (let k = kRange.first; k <= kRange.last; k++) {
       const progress = paper === null ? `k = ${k}` : `${title}, k = ${k}`;
       const run = await this.#runTrials({ ...epidemic, k }, trialCount(k), progress);
       if (run === null) break;
       const { trials, means, standardErrors } = run.statistics;
       const event = { event: "gossip", k, ...means, ...epidemic, trials, seed: this.seed };
-      const compared = paper === null ? null : {
+      const comparison = paper === null ? null : {
         table: paper.number,
         paper: paper.rows[k - 1]!,
         deviations: compareWithPaper(paper, k, run.statistics),
       };
-      const more = compared === null ? {} : comparisonFields(compared);
-      this.#terminal.event({ ...event, standardErrors, ...more });
-      rows.push(epidemicRow(k, epidemic.nodes, run, compared));
+      const comparisonExtras = comparison === null ? {} : comparisonFields(comparison);
+      this.#terminal.event({ ...event, standardErrors, ...comparisonExtras });
+      rows.push(epidemicRow(k, epidemic.nodes, run, comparison));
     }
     return { title, rows };
   }
@@ -94,15 +93,15 @@ export class Epidemics {
     trials: number,
     title: string,
   ): Promise<EpidemicTrials | null> {
-    const running = new EpidemicTrials(options, trials, this.seed);
-    const { statistics } = running;
-    const turns = new Yielder(this.#stop, () => {
-      const done = `${statistics.trials} of ${trials} trials`;
-      this.#terminal.progress(`${title}: ${done}, cycle ${running.cycle} of the next`);
+    const trialRun = new EpidemicTrials(options, trials, this.seed);
+    const { statistics } = trialRun;
+    const yielder = new Yielder(this.#stop, () => {
+      const progressText = `${statistics.trials} of ${trials} trials`;
+      this.#terminal.progress(`${title}: ${progressText}, cycle ${trialRun.cycle} of the next`);
     });
-    const tookMs = await runInSlices(running, turns);
+    const elapsedMs = await runInSlices(trialRun, yielder);
     this.#terminal.progress("");
-    return tookMs === null ? null : running;
+    return elapsedMs === null ? null : trialRun;
   }
 
   /**
@@ -116,8 +115,8 @@ export class Epidemics {
     args: readonly string[],
     facts: Provenance["facts"],
   ): Promise<void> {
-    if (this.#file === undefined) return;
-    const commonArgs = ["--seed", String(this.seed), "--report", this.#file];
+    if (this.#reportPath === undefined) return;
+    const commonArgs = ["--seed", String(this.seed), "--report", this.#reportPath];
     const command = commandLine(["mpcomm", "simulate", "gossip", ...args, ...commonArgs]);
     const data = reportData({
       title,
@@ -125,7 +124,7 @@ export class Epidemics {
       summary: epidemic.summary === null ? [] : [epidemic.summary],
       gossip: { epidemic, swarm: null },
     });
-    await writeReport(this.#file, data, this.#terminal);
+    await writeReport(this.#reportPath, data, this.#terminal);
   }
 }
 
@@ -134,15 +133,15 @@ export function epidemicRow(
   k: number,
   nodes: number,
   { statistics, curve }: EpidemicTrials,
-  compared: PaperComparison | null,
+  comparison: PaperRowComparison | null,
 ): EpidemicRow {
   const { trials, means, standardErrors } = statistics;
   const toStat = (measure: EpidemicMeasure) => ({
     mean: means[measure],
     standardError: standardErrors[measure],
-    paper: measure === "tAverage" || compared === null
+    paper: measure === "tAverage" || comparison === null
       ? null
-      : { value: compared.paper[measure], ...compared.deviations[measure] },
+      : { value: comparison.paper[measure], ...comparison.deviations[measure] },
   });
   return {
     k,
@@ -157,9 +156,9 @@ export function epidemicRow(
 
 /** Returns the event fields for a comparison with the paper's table. */
 function comparisonFields(
-  { table, paper, deviations }: PaperComparison & { readonly table: number },
+  { table, paper, deviations }: PaperRowComparison & { readonly table: number },
 ) {
-  const each = (field: keyof Deviation) =>
+  const byMeasure = (field: keyof Deviation) =>
     Object.fromEntries(PAPER_MEASURES.map((measure) => [measure, deviations[measure][field]]));
-  return { table, paper, deviation: each("deviation"), verdict: each("verdict") };
+  return { table, paper, deviation: byMeasure("deviation"), verdict: byMeasure("verdict") };
 }

@@ -53,8 +53,8 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
       check: checkProbes,
       otherOptions: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),
       plan(overrides) {
-        const unset = { ...GOSSIP_KNOBS.unsetAll(), feedback: false, blind: false };
-        return planGossipCampaign({ ...options, plain: true, ...unset, ...overrides });
+        const clearedOptions = { ...GOSSIP_KNOBS.unsetAll(), feedback: false, blind: false };
+        return planGossipCampaign({ ...options, plain: true, ...clearedOptions, ...overrides });
       },
     },
     isDefault: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnySet(options),
@@ -74,13 +74,14 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
     simulate: (run) => new GossipSimulation(run),
     check(run, result) {
       const verdict = checkGossipRun(run, result);
-      // If the swarm itself turned anti-entropy off, a residue is expected and isn't reported.
+      // Without `--anti-entropy`, the seed may have turned anti-entropy off. A residue is then
+      // expected, and isn't reported.
       return options["--anti-entropy"] === undefined ? { ...verdict, notDemanded: [] } : verdict;
     },
-    writeArtifacts: (kept, terminal) => reportCampaign(kept, GOSSIP_REPORTER, terminal),
+    writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, GOSSIP_REPORTER, terminal),
     coveragePoints: Object.values(GOSSIP_COVERAGE_POINTS),
     zeroCounts: noGossipFaultCounts(),
-    rows,
+    rows: faultCountRows,
     fields: ({ faults, notPromised }) => ({
       residue: computeResidue(faults),
       notPromised: Object.fromEntries(notPromised),
@@ -93,7 +94,7 @@ export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<Go
 
 serveRuns(planGossipCampaign);
 
-function rows(counts: GossipFaultCounts): [string, number][] {
+function faultCountRows(counts: GossipFaultCounts): [string, number][] {
   const residue = computeResidue(counts);
   return [
     ["rumors started", counts.said],
@@ -121,24 +122,24 @@ function rows(counts: GossipFaultCounts): [string, number][] {
 }
 
 /**
- * Returns the share of nodes that rumor mongering alone missed after the faults; null if no rumor
- * was started then.
+ * Returns the share of nodes that rumor mongering alone missed after the faults ended; null if no
+ * rumor was started in that phase.
  */
 function computeResidue({ toReach, unreached }: GossipFaultCounts): number | null {
   return toReach === 0 ? null : unreached / toReach;
 }
 
-/** Checks a run. Without anti-entropy, delivery of every rumor to every node isn't promised. */
+/** Checks a run. Without anti-entropy, rumors aren't required to reach every node. */
 export function checkGossipRun(
   { antiEntropyMs }: GossipSimulationOptions,
   { history, defect }: GossipSimulationResult,
 ): SimulationVerdict {
-  const found: FoundViolation[] = checkGossip(history);
+  const allViolations: FoundViolation[] = checkGossip(history);
   const isPromised = ({ property }: FoundViolation) =>
     property !== "everywhere" || antiEntropyMs !== null;
   return {
-    violations: [...found.filter(isPromised), ...simulatorViolations({ defect })],
-    notDemanded: found.filter((violation) => !isPromised(violation)),
+    violations: [...allViolations.filter(isPromised), ...simulatorViolations({ defect })],
+    notDemanded: allViolations.filter((violation) => !isPromised(violation)),
   };
 }
 

@@ -13,11 +13,11 @@ import { file } from "../../cli/values/path.ts";
 import { duration, durationOrOff, formatBounds } from "../../cli/values/quantities.ts";
 import { K_MAX, mongeringOptions } from "./mongering_options.ts";
 
-const GENERATE = { minMs: 10, maxMs: 86_400_000 };
-const K = { min: 1, max: K_MAX };
-const FANOUT = { min: 1, max: 100 };
-const INTERVAL = { minMs: 10, maxMs: 60_000 };
-const ANTI_ENTROPY = { minMs: 100, maxMs: 3_600_000 };
+const GENERATE_BOUNDS = { minMs: 10, maxMs: 86_400_000 };
+const K_BOUNDS = { min: 1, max: K_MAX };
+const FANOUT_BOUNDS = { min: 1, max: 100 };
+const INTERVAL_BOUNDS = { minMs: 10, maxMs: 60_000 };
+const ANTI_ENTROPY_BOUNDS = { minMs: 100, maxMs: 3_600_000 };
 
 export const parser = merge(
   object("Options", {
@@ -47,9 +47,9 @@ export const parser = merge(
     ),
     generate: maybe(
       "--generate",
-      duration(GENERATE),
+      duration(GENERATE_BOUNDS),
       "Say a word at random times, this long apart on average, from " +
-        `${formatBounds(GENERATE)} (default: say nothing)`,
+        `${formatBounds(GENERATE_BOUNDS)} (default: say nothing)`,
     ),
     words: maybe(
       "--words",
@@ -61,30 +61,34 @@ export const parser = merge(
     ...mongeringOptions,
     k: defaulted(
       "--k",
-      wholeNumber("K", K),
+      wholeNumber("K", K_BOUNDS),
       5,
       "How long nodes keep spreading a rumor. With a larger K, fewer nodes are missed, but " +
-        `more is sent; from ${K.min} to ${K.max}`,
+        `more is sent; from ${K_BOUNDS.min} to ${K_BOUNDS.max}`,
     ),
     fanout: defaulted(
       "--fanout",
-      wholeNumber("N", FANOUT),
+      wholeNumber("N", FANOUT_BOUNDS),
       3,
-      `How many nodes to contact per round, from ${FANOUT.min} to ${FANOUT.max}. A larger N is ` +
+      `How many nodes to contact per round, from ${FANOUT_BOUNDS.min} to ${FANOUT_BOUNDS.max}. A larger N is ` +
         "faster, but sends more duplicates",
     ),
     interval: defaulted(
       "--interval",
-      duration(INTERVAL),
+      duration(INTERVAL_BOUNDS),
       200,
-      `Time between rounds, from ${formatBounds(INTERVAL)}. A new rumor is passed on immediately`,
+      `Time between rounds, from ${
+        formatBounds(INTERVAL_BOUNDS)
+      }. A new rumor is passed on immediately`,
     ),
     antiEntropy: defaulted(
       "--anti-entropy",
-      durationOrOff(ANTI_ENTROPY),
+      durationOrOff(ANTI_ENTROPY_BOUNDS),
       10_000,
       "How often, on average, a node asks another one to compare all that they have heard, " +
-        `from ${formatBounds(ANTI_ENTROPY)}. With off, a node that a rumor missed never gets it`,
+        `from ${
+          formatBounds(ANTI_ENTROPY_BOUNDS)
+        }. With off, a node that a rumor missed never gets it`,
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),

@@ -96,12 +96,12 @@ const gossipSwarm = merge(
     }),
     plain: toggle(
       ["--plain"],
-      "Take no settings from the seed: omitted options have the defaults shown, which " +
-        "describe a world without faults",
+      "Take no settings from the seed: omitted options have the defaults shown, which inject no " +
+        "faults",
     ),
     ...swarmCampaign,
   }),
-  object("Network of a swarm", {
+  object("Network (with --swarm)", {
     ...knobOptions(GOSSIP_NETWORK_KNOBS),
     feedback: toggle(
       ["--feedback"],
@@ -112,22 +112,22 @@ const gossipSwarm = merge(
       "Lose interest in a rumor after sending it, whatever the receivers know",
     ),
   }),
-  object("Load of a swarm", knobOptions(GOSSIP_LOAD_KNOBS)),
-  object("Faults of a swarm", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PHASE_KNOBS })),
+  object("Load (with --swarm)", knobOptions(GOSSIP_LOAD_KNOBS)),
+  object("Faults (with --swarm)", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PHASE_KNOBS })),
 );
 
 /** Parses the options of a saved run. */
 export const swarmParser = merge(gossipSwarm, outputOptions);
 
 /** Returns the epidemic of a command line without options. */
-function plainEpidemic(): InferValue<typeof epidemic> {
+function defaultEpidemic(): InferValue<typeof epidemic> {
   const result = parse(epidemic, []);
   assert(result.success, "every option of an epidemic has a default");
   return result.value;
 }
 
 export const parser = merge(
-  withDefault(or(epidemic, comparison, gossipSwarm), plainEpidemic),
+  withDefault(or(epidemic, comparison, gossipSwarm), defaultEpidemic),
   outputOptions,
 );
 
@@ -167,7 +167,7 @@ export function withBounds(run: GossipSimulationOptions): GossipSimulationOption
 /**
  * Checks that a probe times out before the next one is due.
  *
- * @throws {UsageError} if it doesn't.
+ * @throws {UsageError} if the timeout exceeds the interval.
  */
 export function checkProbes(
   { "--probe-interval": interval, "--probe-timeout": timeout }: {
@@ -176,6 +176,6 @@ export function checkProbes(
   },
 ): void {
   if (interval !== undefined && timeout !== undefined && timeout > interval) {
-    throw new UsageError("--probe-timeout: is above --probe-interval");
+    throw new UsageError("--probe-timeout must not exceed --probe-interval");
   }
 }

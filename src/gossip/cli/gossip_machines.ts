@@ -28,7 +28,7 @@ export interface GossipStart {
 }
 
 /**
- * Reads the file.
+ * Reads the machines file.
  *
  * @throws {UsageError} naming the file and line, if it is invalid or has too many machines.
  */
@@ -44,20 +44,19 @@ export async function loadGossipMachines(
 /**
  * Checks that a node can be added.
  *
- * @param added The nodes that have been added so far.
- * @throws {UsageError} with the reason, if it can't.
+ * @throws {UsageError} with the reason, if the node can't be added.
  */
 export function assertCanAdd(
   name: string,
   { machines, path, self }: GossipMachines,
-  added: readonly string[],
+  addedNames: readonly string[],
 ): void {
   if (name === self) throw new UsageError(`${name} is this node`);
   const names = machines.map((machine) => machine.name);
   if (!names.includes(name)) {
     throw new UsageError(`there is no ${quote(name)} in ${path}, only ${nameList(names)}`);
   }
-  if (added.includes(name)) throw new UsageError(`${name} has already been added`);
+  if (addedNames.includes(name)) throw new UsageError(`${name} has already been added`);
   const ipVersion = (node: string) =>
     isIP(machines.find((machine) => machine.name === node)?.address.host ?? "");
   const ownVersion = ipVersion(self);
@@ -82,18 +81,18 @@ export async function chooseSelfAndPeers(
   prompt: Prompt,
 ): Promise<GossipStart | null> {
   const names = machines.map((machine) => machine.name);
-  const find = (name: string): GroupMember => {
+  const findMachine = (name: string): GroupMember => {
     const self = machines.find((machine) => machine.name === name);
     if (self !== undefined) return self;
-    const what = name === "" ? "node without a name" : name;
-    throw new UsageError(`there is no ${what} in ${path}, only ${nameList(names)}`);
+    const description = name === "" ? "node without a name" : name;
+    throw new UsageError(`there is no ${description} in ${path}, only ${nameList(names)}`);
   };
   if (name === undefined && !terminal.interactive) {
     throw new UsageError(`--name is missing (in ${path}: ${nameList(names)})`);
   }
   const self = name === undefined
-    ? await prompt.ask("Your name?", find)
-    : withOptionName("--name", () => find(name));
+    ? await prompt.ask("Your name?", findMachine)
+    : withOptionName("--name", () => findMachine(name));
   if (self === null) return null;
   const file = { machines, path, self: self.name };
   if (peers !== undefined) {
@@ -101,15 +100,15 @@ export async function chooseSelfAndPeers(
     return { self, peers };
   }
   if (!terminal.interactive || machines.length === 1) return { self, peers: [] };
-  const asked = await askForPeers(prompt, file);
-  return asked === null ? null : { self, peers: asked };
+  const chosenPeers = await askForPeers(prompt, file);
+  return chosenPeers === null ? null : { self, peers: chosenPeers };
 }
 
 async function askForPeers(prompt: Prompt, file: GossipMachines): Promise<string[] | null> {
-  const max = file.machines.length - 1;
+  const maxPeers = file.machines.length - 1;
   const count = await prompt.ask(
     "How many nodes to add? [0]",
-    (answer) => answer === "" ? 0 : parseWholeNumber(answer, { min: 0, max }),
+    (answer) => answer === "" ? 0 : parseWholeNumber(answer, { min: 0, max: maxPeers }),
   );
   if (count === null) return null;
   const peers: string[] = [];

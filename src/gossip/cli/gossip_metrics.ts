@@ -1,5 +1,3 @@
-/** The metrics of a gossip node. */
-
 import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
 import { counter, gauge, labeled, type Metrics } from "../../os/metrics.ts";
 import type { GossipReport } from "../host/gossip_host.ts";

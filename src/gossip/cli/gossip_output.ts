@@ -18,7 +18,7 @@ import {
 import { describeSummary, summarize } from "./gossip_summary.ts";
 
 /** On a terminal, a text is truncated to this many UTF-16 units. */
-const MAX_SHOWN_UNITS = 4000;
+const MAX_DISPLAY_LENGTH = 4000;
 
 export class GossipOutput extends SessionOutput {
   constructor(terminal: Terminal, self: string) {
@@ -27,19 +27,19 @@ export class GossipOutput extends SessionOutput {
   }
 
   /** Prints the node's address, and what to do next. */
-  listening(address: Address, added: readonly string[]): void {
-    const formatted = formatAddress(address);
-    this.event({ event: "listening", address: formatted, name: this.self });
-    const hint = added.length === 0
+  listening(address: Address, initialPeers: readonly string[]): void {
+    const formattedAddress = formatAddress(address);
+    this.event({ event: "listening", address: formattedAddress, name: this.self });
+    const hint = initialPeers.length === 0
       ? "add another node, or wait until one adds this one"
-      : `looking for ${nameList(added)}`;
-    this.notice(`${this.self} at ${formatted}: ${hint}`);
+      : `looking for ${nameList(initialPeers)}`;
+    this.notice(`${this.self} at ${formattedAddress}: ${hint}`);
   }
 
   report(event: GossipEvent): void {
     if (event.type === "rumor") {
       this.event({ event: "rumor", ...rumorToJson(event.rumor) });
-      return this.#rumor(event.rumor);
+      return this.#printRumor(event.rumor);
     }
     const { name, isUp } = event;
     const state = isUp ? "up" : "down";
@@ -53,13 +53,13 @@ export class GossipOutput extends SessionOutput {
     this.ok("list", rumors.length === 0 ? "there are no rumors" : "", {
       rumors: rumors.map(rumorToJson),
     });
-    for (const rumor of rumors) this.#rumor(rumor);
+    for (const rumor of rumors) this.#printRumor(rumor);
   }
 
   /** Answers `status`. */
-  status(report: GossipReport): void {
-    const { peers, up, down, kept, hot, messagesSent, datagrams, frames, bytes } = report;
-    const { unsent, malformed, sought, refused } = report;
+  status(printEvent: GossipReport): void {
+    const { peers, up, down, kept, hot, messagesSent, datagrams, frames, bytes } = printEvent;
+    const { unsent, malformed, sought, refused } = printEvent;
     this.ok("status", "", {
       name: this.self,
       up,
@@ -68,7 +68,7 @@ export class GossipOutput extends SessionOutput {
       sought,
       kept,
       hot,
-      ...summarize(report),
+      ...summarize(printEvent),
       messages: messagesSent,
       datagrams,
       frames,
@@ -79,26 +79,26 @@ export class GossipOutput extends SessionOutput {
     });
     const upNames = peers.filter(isUp).map(({ name }) => name);
     const downNames = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
-    this.#answer(`Up: ${nameList([this.self, ...upNames])}`);
-    if (downNames.length > 0) this.#answer(`Down: ${nameList(downNames)}`);
-    if (sought.length > 0) this.#answer(`No answer: ${formatContacts(sought)}`);
+    this.#printLine(`Up: ${nameList([this.self, ...upNames])}`);
+    if (downNames.length > 0) this.#printLine(`Down: ${nameList(downNames)}`);
+    if (sought.length > 0) this.#printLine(`No answer: ${formatContacts(sought)}`);
     const rejections = describeRefusals(refused);
-    if (rejections !== null) this.#answer(`Messages ${rejections}`);
-    this.#answer(`Kept: ${kept}, of which ${hot} are still spreading`);
-    for (const line of describeSummary(summarize(report))) this.#answer(line);
-    const lost = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
+    if (rejections !== null) this.#printLine(`Messages ${rejections}`);
+    this.#printLine(`Kept: ${kept}, of which ${hot} are still spreading`);
+    for (const line of describeSummary(summarize(printEvent))) this.#printLine(line);
+    const unsentNote = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
     const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
-    this.#answer(`Messages: ${messagesSent}, ${bytes} bytes${lost}${malformedNote}`);
+    this.#printLine(`Messages: ${messagesSent}, ${bytes} bytes${unsentNote}${malformedNote}`);
   }
 
   /** Prints the final summary. */
-  summary(report: GossipReport): void {
-    const summary = summarize(report);
-    this.event({ event: "summary", ...summary, unheard: report.unheard });
+  summary(printEvent: GossipReport): void {
+    const summary = summarize(printEvent);
+    this.event({ event: "summary", ...summary, unheard: printEvent.unheard });
     for (const line of describeSummary(summary)) this.notice(line);
   }
 
-  #rumor(rumor: Rumor): void {
+  #printRumor(rumor: Rumor): void {
     const { origin, hops } = rumor;
     this.colors.assign([origin]);
     const line = this.formatChatLine(origin, this.#truncate(rumor.text));
@@ -106,12 +106,12 @@ export class GossipOutput extends SessionOutput {
   }
 
   #truncate(text: string): string {
-    if (!this.interactive || text.length <= MAX_SHOWN_UNITS) return text;
-    return `${text.slice(0, MAX_SHOWN_UNITS).toWellFormed()}… (${text.length} characters)`;
+    if (!this.interactive || text.length <= MAX_DISPLAY_LENGTH) return text;
+    return `${text.slice(0, MAX_DISPLAY_LENGTH).toWellFormed()}… (${text.length} characters)`;
   }
 
   /** Prints one line of a command's answer. */
-  #answer(text: string): void {
+  #printLine(text: string): void {
     this.terminal.result(this.wrap(text));
   }
 }
@@ -125,7 +125,6 @@ function formatContacts(contacts: GossipReport["sought"]): string {
   return nameList(contacts.map(({ name, address }) => `${name} (${address})`));
 }
 
-/** Returns a rumor's JSON form. */
 function rumorToJson(rumor: Rumor): Readonly<Record<string, unknown>> {
   const { text, origin, hops } = rumor;
   return { id: formatRumorId(rumor), text, from: origin, hops };

@@ -1,6 +1,6 @@
 /**
- * The command session of a gossip node. It runs the commands typed or read from stdin, and answers
- * each once.
+ * The command session of a gossip node: runs the commands from stdin, and prints one answer for
+ * each.
  */
 
 import { formatAddress } from "../../base/address.ts";
@@ -39,23 +39,23 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
 
 export class GossipSession {
   readonly output: GossipOutput;
-  #file: GossipMachines;
+  #machinesFile: GossipMachines;
   readonly #node: GossipPort;
-  readonly #added = new Set<string>();
+  readonly #addedNames = new Set<string>();
   /** Nodes whose address in the file has changed, and that haven't been contacted there yet. */
-  readonly #moved = new Map<string, GroupMember["address"]>();
-  readonly #quit = Promise.withResolvers<void>();
+  readonly #movedAddresses = new Map<string, GroupMember["address"]>();
+  readonly #quitResolvers = Promise.withResolvers<void>();
   #hasQuit = false;
 
   constructor(file: GossipMachines, node: GossipPort, output: GossipOutput) {
-    this.#file = file;
+    this.#machinesFile = file;
     this.#node = node;
     this.output = output;
   }
 
   /** Resolves after `quit`. */
   get quit(): Promise<void> {
-    return this.#quit.promise;
+    return this.#quitResolvers.promise;
   }
 
   /** Prints an event of the node. */
@@ -73,27 +73,29 @@ export class GossipSession {
    * are other known nodes once they are down.
    */
   updateMachines(machines: readonly GroupMember[]): void {
-    if (machines !== this.#file.machines) this.#noteMoves(machines);
-    if (this.#moved.size === 0) return;
+    if (machines !== this.#machinesFile.machines) this.#recordAddressChanges(machines);
+    if (this.#movedAddresses.size === 0) return;
     const { peers } = this.#node.report;
-    for (const [name, address] of this.#moved) {
-      const known = peers.find((peer) => peer.name === name);
-      const isPeerUp = known !== undefined && isUp(known);
-      if (this.#added.has(name) || (known !== undefined && !isPeerUp)) {
+    for (const [name, address] of this.#movedAddresses) {
+      const record = peers.find((peer) => peer.name === name);
+      const isPeerUp = record !== undefined && isUp(record);
+      if (this.#addedNames.has(name) || (record !== undefined && !isPeerUp)) {
         this.#node.join(name, address);
-      } else if (isPeerUp && known.address !== formatAddress(address)) continue; // It may move soon.
-      this.#moved.delete(name);
+      } else if (isPeerUp && record.address !== formatAddress(address)) continue; // The node is still up at its old address, so try later.
+      this.#movedAddresses.delete(name);
     }
   }
 
-  #noteMoves(machines: readonly GroupMember[]): void {
-    const before = new Map(
-      this.#file.machines.map(({ name, address }) => [name, formatAddress(address)]),
+  #recordAddressChanges(machines: readonly GroupMember[]): void {
+    const oldAddresses = new Map(
+      this.#machinesFile.machines.map(({ name, address }) => [name, formatAddress(address)]),
     );
     for (const { name, address } of machines) {
-      if (before.get(name) !== formatAddress(address)) this.#moved.set(name, address);
+      if (oldAddresses.get(name) !== formatAddress(address)) {
+        this.#movedAddresses.set(name, address);
+      }
     }
-    this.#file = { ...this.#file, machines };
+    this.#machinesFile = { ...this.#machinesFile, machines };
   }
 
   /** Runs a line of input. Ignores all lines after `quit`. */
@@ -115,15 +117,15 @@ export class GossipSession {
 
   /** Adds the named node from the file. */
   add(args: string): void {
-    const [name = "", ...others] = args.trim().split(/\s+/);
+    const [name = "", ...extraArgs] = args.trim().split(/\s+/);
     if (name === "") throw new UsageError("which node? add NAME");
-    if (others.length > 0) throw new UsageError("one name at a time");
-    const known = this.#node.report.peers.find((peer) => peer.name === name);
+    if (extraArgs.length > 0) throw new UsageError("one name at a time");
+    const record = this.#node.report.peers.find((peer) => peer.name === name);
     // A node that has left can be added again.
-    const added = known?.state === "left" ? [] : [...this.#added];
-    assertCanAdd(name, this.#file, added);
+    const addedNames = record?.state === "left" ? [] : [...this.#addedNames];
+    assertCanAdd(name, this.#machinesFile, addedNames);
     this.#join(name);
-    const isPeerUp = known !== undefined && isUp(known);
+    const isPeerUp = record !== undefined && isUp(record);
     this.output.ok("add", isPeerUp ? `${name} is already up` : `looking for ${name}`, { name });
   }
 
@@ -139,11 +141,14 @@ export class GossipSession {
   goodbye(): void {
     this.#hasQuit = true;
     this.output.ok("quit", "goodbye");
-    this.#quit.resolve();
+    this.#quitResolvers.resolve();
   }
 
   #join(name: string): void {
-    this.#added.add(name);
-    this.#node.join(name, this.#file.machines.find((machine) => machine.name === name)!.address);
+    this.#addedNames.add(name);
+    this.#node.join(
+      name,
+      this.#machinesFile.machines.find((machine) => machine.name === name)!.address,
+    );
   }
 }

@@ -25,7 +25,8 @@ export interface GossipSummary {
   /** The hop counts of the rumors received from other nodes. */
   readonly hops: MeanAndMax | null;
   /**
-   * How many of the node's latest rumors are tracked. The remaining fields describe those rumors.
+   * How many of the node's latest rumors are tracked; the remaining fields describe those rumors.
+   * The field names are part of the JSON output.
    */
   readonly followed: number;
   /**
@@ -46,20 +47,20 @@ export function summarize(report: GossipReport): GossipSummary {
     report;
   const tracked = measures.filter(({ others }) => others > 0);
   const others = sum(tracked.map(({ others }) => others));
-  const times = tracked.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
+  const delaysMs = tracked.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
   const hops = tracked.flatMap(({ reached, lastHops }) => reached === 0 ? [] : [lastHops]);
   return {
     rumors: heard,
     sent: rumorsSent,
     duplicates,
     supplied,
-    traffic: share(rumorsSent, heard),
-    messagesPerRumor: share(messagesSent, heard),
-    hops: maxHops === 0 ? null : { mean: rounded(meanHops), max: maxHops },
+    traffic: ratio(rumorsSent, heard),
+    messagesPerRumor: ratio(messagesSent, heard),
+    hops: maxHops === 0 ? null : { mean: roundToFourDigits(meanHops), max: maxHops },
     followed: tracked.length,
-    residue: share(sum(tracked.map(({ missed }) => missed)), others),
-    missing: share(sum(tracked.map(({ others, reached }) => others - reached)), others),
-    lastMs: meanAndMax(times),
+    residue: ratio(sum(tracked.map(({ missed }) => missed)), others),
+    missing: ratio(sum(tracked.map(({ others, reached }) => others - reached)), others),
+    lastMs: meanAndMax(delaysMs),
     lastHops: meanAndMax(hops),
   };
 }
@@ -77,31 +78,32 @@ export function describeSummary(summary: GossipSummary): string[] {
   if (hops !== null) lines.push(`Hops to this node: ${hops.mean} on average, ${hops.max} at most`);
   if (residue === null || missing === null) return lines;
   const subject = followed === 1 ? "The latest one said here" : `The latest ${followed} said here`;
-  const missed =
-    `rumor mongering missed ${percent(residue)} of the other nodes, and ${percent(missing)} ` +
+  const residueText =
+    `rumor mongering missed ${formatPercent(residue)} of the other nodes, and ${
+      formatPercent(missing)
+    } ` +
     "haven't sent a receipt";
-  const last = lastMs === null || lastHops === null
+  const lastNodeText = lastMs === null || lastHops === null
     ? ""
     : `; the last node had it after ${lastMs.mean} ms (hops ${lastHops.mean}) on average, ` +
       `${lastMs.max} ms (hops ${lastHops.max}) at most`;
-  return [...lines, `${subject}: ${missed}${last}`];
+  return [...lines, `${subject}: ${residueText}${lastNodeText}`];
 }
 
-function percent(share: number): string {
-  return `${rounded(100 * share)} %`;
+function formatPercent(ratio: number): string {
+  return `${roundToFourDigits(100 * ratio)} %`;
 }
 
-function share(part: number, whole: number): number | null {
-  return whole === 0 ? null : rounded(part / whole);
+function ratio(part: number, whole: number): number | null {
+  return whole === 0 ? null : roundToFourDigits(part / whole);
 }
 
 function meanAndMax(numbers: readonly number[]): MeanAndMax | null {
   if (numbers.length === 0) return null;
   const mean = sum(numbers) / numbers.length;
-  return { mean: rounded(mean), max: rounded(Math.max(...numbers)) };
+  return { mean: roundToFourDigits(mean), max: roundToFourDigits(Math.max(...numbers)) };
 }
 
-/** Rounds to four significant digits. */
-function rounded(number: number): number {
+function roundToFourDigits(number: number): number {
   return Number(number.toPrecision(4));
 }

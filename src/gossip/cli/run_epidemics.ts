@@ -23,26 +23,26 @@ import type { EpidemicOptions } from "../simulator/epidemic.ts";
 import { Epidemics } from "./epidemics.ts";
 import { selectedReaction } from "./mongering_options.ts";
 
-interface CommonOptions {
+interface SeedAndReportOptions {
   readonly seed: number | undefined;
   readonly report: string | undefined;
 }
 
 /** The options of `mpcomm simulate gossip` without `--against` and `--swarm`. */
 export interface EpidemicRunOptions
-  extends CommonOptions, Pick<EpidemicOptions, "nodes" | "mode" | "stop" | "fanout"> {
+  extends SeedAndReportOptions, Pick<EpidemicOptions, "nodes" | "mode" | "stop" | "fanout"> {
   readonly blind: boolean;
   readonly k: NumberRange;
   readonly trials: number;
 }
 
 /** The options of `mpcomm simulate gossip --against`. */
-export interface GossipComparisonOptions extends CommonOptions {
+export interface GossipComparisonOptions extends SeedAndReportOptions {
   readonly against: string;
   readonly trials: number | undefined;
 }
 
-/** Runs the trials for each k; returns the exit code. */
+/** Runs the trials for each k. Returns the exit code. */
 export async function runEpidemics(
   options: EpidemicRunOptions,
   terminal: Terminal,
@@ -51,20 +51,22 @@ export async function runEpidemics(
   using signals = catchSignals({ terminal });
   const { nodes, mode, stop, fanout, trials } = options;
   const reaction = selectedReaction(options);
-  const epidemics = new Epidemics(options, terminal, signals.stop);
-  const count = plural(trials, "trial", "trials");
+  const runner = new Epidemics(options, terminal, signals.stop);
+  const trialsText = plural(trials, "trial", "trials");
   terminal.print(
-    `Simulating a rumor among ${grouped(nodes)} nodes (${mode}, ${reaction}, ${stop}), ${count} ` +
-      `for each k, from seed ${epidemics.seed}`,
+    `Simulating a rumor among ${
+      grouped(nodes)
+    } nodes (${mode}, ${reaction}, ${stop}), ${trialsText} ` +
+      `for each k, from seed ${runner.seed}`,
   );
   const epidemic = { nodes, mode, reaction, stop, fanout };
-  const table = await epidemics.run(epidemic, options.k, () => trials);
+  const table = await runner.run(epidemic, options.k, () => trials);
   if (table.rows.length === 0) {
     terminal.print("No trial was finished.");
     return signals.exitCode(0);
   }
   terminal.result(formatRows(table.rows, terminal));
-  await epidemics.report(
+  await runner.report(
     `A rumor among ${grouped(nodes)} nodes (${table.title})`,
     { nodes, tables: [table], summary: null },
     [
@@ -103,8 +105,8 @@ function formatRows(rows: readonly EpidemicRow[], terminal: Terminal): string {
     ["k", "residue", "traffic", "last heard", "average"],
     rows.map(({ k, residue, traffic, tLast, tAverage }) => [
       String(k),
-      formatSmall(residue.mean),
-      formatSmall(traffic.mean),
+      formatThreeDigits(residue.mean),
+      formatThreeDigits(traffic.mean),
       tLast.mean.toFixed(1),
       tAverage.mean.toFixed(1),
     ]),
@@ -120,15 +122,15 @@ export async function compareEpidemics(
   const { report, against, trials } = options;
   if (report !== undefined) await checkOutputFile(report);
   using signals = catchSignals({ terminal });
-  const epidemics = new Epidemics(options, terminal, signals.stop);
+  const runner = new Epidemics(options, terminal, signals.stop);
   terminal.print(
     `Simulating the tables of Demers et al. 1987, section 1.4, ${PAPER_NODES} nodes, from seed ` +
-      epidemics.seed,
+      runner.seed,
   );
   const tables: EpidemicTable[] = [];
   for (const paper of PAPER_TABLES) {
     const { mode, reaction, stop, rows } = paper;
-    const table = await epidemics.run(
+    const table = await runner.run(
       { nodes: PAPER_NODES, mode, reaction, stop, fanout: 1 },
       { first: 1, last: rows.length },
       (k) => trials ?? requiredTrials(rows[k - 1]!),
@@ -138,19 +140,19 @@ export async function compareEpidemics(
     terminal.result(formatComparison(table, terminal));
     tables.push(table);
   }
-  const figures = tables.flatMap(({ rows }) => rows.flatMap(comparedMeasures));
+  const measures = tables.flatMap(({ rows }) => rows.flatMap(comparedMeasures));
   const counts = { within: 0, beyond: 0, undecided: 0 };
-  for (const { paper } of figures) counts[paper.verdict]++;
+  for (const { paper } of measures) counts[paper.verdict]++;
   const isInterrupted = signals.caught !== null;
   if (!isInterrupted) {
-    terminal.event({ event: "against", paper: against, figures: figures.length, ...counts });
+    terminal.event({ event: "against", paper: against, figures: measures.length, ...counts });
   }
   const summaryText = `${isInterrupted ? "Stopped before the end. " : ""}${
-    summary(figures.length, counts)
+    summary(measures.length, counts)
   }`;
   terminal.result(`\n${summaryText}`);
   if (tables.length > 0) {
-    await epidemics.report(
+    await runner.report(
       "Epidemics compared with the tables of Demers et al. 1987",
       { nodes: PAPER_NODES, tables, summary: summaryText },
       ["--against", against, ...(trials === undefined ? [] : ["--trials", String(trials)])],
@@ -177,7 +179,7 @@ function formatComparison({ title, rows }: EpidemicTable, terminal: Terminal): s
   const cells = rows.map((row) => [
     String(row.k),
     ...comparedMeasures(row).flatMap(({ measure, mean, paper }) => [
-      measure === "tLast" ? mean.toFixed(1) : formatSmall(mean),
+      measure === "tLast" ? mean.toFixed(1) : formatThreeDigits(mean),
       String(paper.value),
       formatDeviation(paper, measure, terminal),
     ]),
@@ -202,7 +204,7 @@ function formatDeviation(
   return verdict === "beyond" ? terminal.red(`${text} !`) : `${text} ?`;
 }
 
-const TOLERANCES =
+const TOLERANCES_NOTE =
   "Tolerances: residue 10 % (20 % from k = 4 on), traffic 3 %, last heard 0.5 cycles (1 for " +
   "blind with a coin).";
 
@@ -211,19 +213,18 @@ function summary(
   { within, beyond, undecided }: Readonly<Record<DeviationVerdict, number>>,
 ): string {
   if (figures === 0) return "No row was finished.";
-  const some = beyond + undecided === 0
+  const headline = beyond + undecided === 0
     ? `All ${figures} figures are within the tolerances.`
     : `${within} of ${figures} figures are within the tolerances.`;
-  const others = [
+  const exceptions = [
     ...(beyond === 0 ? [] : [`${beyond} outside, marked with "!".`]),
     ...(undecided === 0
       ? []
       : [`${undecided} outside by no more than twice our standard error, marked with "?".`]),
   ];
-  return [some, ...others, TOLERANCES].join(" ");
+  return [headline, ...exceptions, TOLERANCES_NOTE].join(" ");
 }
 
-/** Formats a number with three significant digits. */
-function formatSmall(value: number): string {
+function formatThreeDigits(value: number): string {
   return value === 0 ? "0" : value.toPrecision(3);
 }

@@ -1,7 +1,10 @@
 /** Runs `mpcomm gossip`: an interactive gossip node. */
 
+import type { Millis } from "../../base/process.ts";
 import { Random } from "../../base/random.ts";
+import type { Warn } from "../../cli/config_files/config_file.ts";
 import { inputError } from "../../cli/exit_codes.ts";
+import type { GroupMember } from "../../cli/members_file.ts";
 import { ChatGenerator } from "../../cli/random_lines.ts";
 import { createAuthenticator } from "../../cli/secret_option.ts";
 import { serve } from "../../cli/service.ts";
@@ -15,13 +18,13 @@ import {
 } from "../../cli/warnings.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { SYSTEM_CLOCK } from "../../net/emulation/link_clock.ts";
+import { pause } from "../../os/pause.ts";
 import { GossipHost, type GossipHostOptions } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
 import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./gossip_machines.ts";
 import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
-import { watchMachines } from "./machines_watcher.ts";
 import { selectedReaction } from "./mongering_options.ts";
 import { loadWords } from "./word_list.ts";
 
@@ -62,8 +65,8 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   );
   try {
     warnIfExposed(node.address.host, authenticator, terminal);
-    const isAsInFile = options.listen === undefined && options.advertise === undefined;
-    if (isAsInFile) warnIfBoundToLoopback(node.address.host, start.self, machines, terminal);
+    const usesFileAddress = options.listen === undefined && options.advertise === undefined;
+    if (usesFileAddress) warnIfBoundToLoopback(node.address.host, start.self, machines, terminal);
     output.listening(node.address, start.peers);
     serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
     session.addInitialPeers(start.peers);
@@ -119,4 +122,63 @@ function createGenerator(words: readonly string[], say: (word: string) => void):
   return new ChatGenerator(random, say, SYSTEM_CLOCK, (random) => {
     return words[random.below(words.length)]!;
   });
+}
+
+/**
+ * The machines file is polled, which also detects a file that is replaced through a symbolic link,
+ * as Kubernetes does.
+ */
+const POLL_INTERVAL_MS: Millis = 1000;
+
+/**
+ * Reloads the machines file when it changes, which is the only way to find a node that restarts at
+ * a new address without any contacts. Calls `onPoll` with the latest valid contents after each
+ * poll, until the watcher is disposed of.
+ *
+ * @param machines The initial contents.
+ * @param warn Called once for each invalid version of the file.
+ */
+export function watchMachines(
+  path: string,
+  machines: readonly GroupMember[],
+  onPoll: (machines: readonly GroupMember[]) => void,
+  warn: Warn,
+  pollMs: Millis = POLL_INTERVAL_MS,
+): AsyncDisposable {
+  const stop = new AbortController();
+  const pollLoop = poll();
+  return {
+    async [Symbol.asyncDispose]() {
+      stop.abort();
+      await pollLoop;
+    },
+  };
+
+  async function poll(): Promise<void> {
+    let previousVersion: string | null = null;
+    let loadedVersion: string | null = null;
+    for (await pause(pollMs, stop.signal); !stop.signal.aborted; await pause(pollMs, stop.signal)) {
+      const version = await fileVersion(path);
+      // A file that has just changed may be half written.
+      if (version !== null && version === previousVersion && version !== loadedVersion) {
+        loadedVersion = version;
+        try {
+          machines = await loadGossipMachines(path, () => {}); // Warnings were printed at start-up.
+        } catch (error) {
+          warn(`${(error as Error).message}; keeping the addresses that were read before`);
+        }
+      }
+      previousVersion = version;
+      if (!stop.signal.aborted) onPoll(machines);
+    }
+  }
+}
+
+/**
+ * Returns a string that changes with the file; null if the file is missing, or is a pipe, which
+ * can't be read twice.
+ */
+async function fileVersion(path: string): Promise<string | null> {
+  const info = await Deno.stat(path).catch(() => null);
+  return info?.isFile ? `${info.ino} ${info.size} ${info.mtime?.getTime()}` : null;
 }

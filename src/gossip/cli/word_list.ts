@@ -8,7 +8,7 @@ const MAX_FILE_BYTES = 8 * 1024 * 1024;
 /** The maximum length of an entry, in UTF-16 units. An entry may be a whole phrase. */
 const MAX_WORD_LENGTH = 1000;
 
-const ENGLISH = (
+const DEFAULT_WORDS = (
   "able acorn actor adventure afternoon airport album almond alphabet anchor animal ankle " +
   "answer apple apron arrow artist autumn avenue baker balance balloon bamboo banana banjo " +
   "barrel basket battery beach beard bell bench bicycle birthday biscuit blanket blossom boat " +
@@ -44,7 +44,7 @@ const ENGLISH = (
  * @throws {Error} naming the file and line, if the file is unreadable or has no words.
  */
 export async function loadWords(path: string | undefined): Promise<readonly string[]> {
-  if (path === undefined) return ENGLISH;
+  if (path === undefined) return DEFAULT_WORDS;
   return parseWords(await readTextFile(path, MAX_FILE_BYTES), path);
 }
 
@@ -56,16 +56,18 @@ export async function loadWords(path: string | undefined): Promise<readonly stri
  */
 export function parseWords(text: string, path: string): readonly string[] {
   const lines = splitLines(text).map(trim);
-  const long = lines.findIndex(({ length }) => length > MAX_WORD_LENGTH);
-  if (long >= 0) {
-    throw new Error(`${path}:${long + 1}: a word has at most ${MAX_WORD_LENGTH} characters`);
+  const tooLongIndex = lines.findIndex(({ length }) => length > MAX_WORD_LENGTH);
+  if (tooLongIndex >= 0) {
+    throw new Error(
+      `${path}:${tooLongIndex + 1}: a word has at most ${MAX_WORD_LENGTH} characters`,
+    );
   }
   const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => line !== "")));
   if (words.length === 0) throw new Error(`${path}: the file has no words`);
   return words;
 }
 
-/** Removes the separators at the end, if all lines have them. */
+/** Removes trailing commas and semicolons, if all lines have them. */
 function withoutEmptyColumns(lines: readonly string[]): readonly string[] {
   if (!lines.every((line) => /[,;]$/.test(line))) return lines;
   return lines.map((line) => trim(line.replace(/(?<![,;])[,;]+$/, ""))).filter((line) =>

@@ -16,13 +16,16 @@ import { waitAtMost } from "../../os/pause.ts";
 import { MAX_MEMBERS } from "../protocol/messages.ts";
 import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
 
-/** Connections idle for this time are closed. The other side waits longer. */
-const IDLE_MS: Millis = 10_000;
+/** Connections idle for this time are closed. The receiver's timeout is longer. */
+const IDLE_TIMEOUT_MS: Millis = 10_000;
 
 /** How long the other side may take to accept each message. */
 export const GOSSIP_DEADLINE_MS: Millis = 30_000;
 
-/** The maximum number of connections. Opening another closes the least recently used idle one. */
+/**
+ * The maximum number of connections. At the limit, the least recently used idle connection is
+ * closed to make room.
+ */
 const MAX_CONNECTIONS = 64;
 
 /** The queue limit for one node. Messages beyond it are dropped. */
@@ -39,7 +42,7 @@ export class GossipConnections {
   readonly #authenticator: Authenticator | undefined;
   #isClosed = false;
 
-  /** @param door Encrypts the connections, if the group is closed. */
+  /** @param authenticator Encrypts the connections, if the group has a secret. */
   constructor(authenticator?: Authenticator) {
     this.#authenticator = authenticator;
   }
@@ -51,27 +54,27 @@ export class GossipConnections {
   /**
    * Queues a message. Returns false if it was dropped.
    *
-   * @param topic Identifies the rumors in the message; null for other messages. The message is
-   * dropped while another with the same topic is queued, since on a slow link a node that asks
-   * again would get them twice.
+   * @param dedupKey Identifies the rumors in the message; null for other messages. The message is
+   * dropped while another with the same key is queued, since on a slow link a node that repeats its
+   * request would get the rumors twice.
    */
-  send(to: Address, message: Uint8Array, topic: string | null): boolean {
+  send(to: Address, message: Uint8Array, dedupKey: string | null): boolean {
     if (this.#isClosed || message.length > MAX_GOSSIP_BYTES) return false;
     const key = formatAddress(to);
     const entry = this.#pool.get(key) ?? this.#open(key, to);
-    if (entry === null || !this.#hasRoom(entry, message.length) || entry.isQueued(topic)) {
+    if (entry === null || !this.#hasRoom(entry, message.length) || entry.isQueued(dedupKey)) {
       return false;
     }
     this.#pool.delete(key);
     this.#pool.set(key, entry);
-    entry.send(frameBody(message), topic);
+    entry.send(frameBody(message), dedupKey);
     return true;
   }
 
   /**
-   * Records a message from the node at this `HOST:PORT`. A higher incarnation may be a new process
-   * at a new IP address, and writes to the old one would succeed for minutes without arriving. So
-   * an idle connection is replaced; a busy one that is dead is closed by its deadline.
+   * Records the incarnation in a message from this `HOST:PORT`. A higher incarnation may be a new
+   * process at a new IP address, and writes on the old connection would succeed for minutes without
+   * arriving. So an idle connection is closed here. A busy one is left to its deadline.
    */
   observeIncarnation(address: string, incarnation: number): void {
     if (incarnation <= (this.#incarnations.get(address) ?? -1)) return;
@@ -90,18 +93,18 @@ export class GossipConnections {
     for (const entry of this.#pool.values()) entry.close();
   }
 
-  /** Sends the queued messages for at most `withinMs`, and then closes. */
-  async finish(withinMs: Millis): Promise<void> {
+  /** Sends the queued messages for at most `timeoutMs`, and then closes. */
+  async finish(timeoutMs: Millis): Promise<void> {
     const pool = [...this.#pool.values()];
-    await waitAtMost(withinMs, Promise.all(pool.map((entry) => entry.finish())));
+    await waitAtMost(timeoutMs, Promise.all(pool.map((entry) => entry.finish())));
     this.close();
   }
 
   #open(key: string, to: Address): PooledConnection | null {
     if (this.#pool.size >= MAX_CONNECTIONS) {
-      const idle = [...this.#pool.values()].find((entry) => entry.queuedBytes === 0);
-      if (idle === undefined) return null;
-      idle.close();
+      const idleEntry = [...this.#pool.values()].find((entry) => entry.queuedBytes === 0);
+      if (idleEntry === undefined) return null;
+      idleEntry.close();
     }
     const entry: PooledConnection = new PooledConnection(to, this.#authenticator, () => {
       if (this.#pool.get(key) === entry) this.#pool.delete(key);
@@ -111,42 +114,43 @@ export class GossipConnections {
   }
 
   #hasRoom(entry: PooledConnection, bytes: number): boolean {
-    let total = bytes;
-    for (const { queuedBytes } of this.#pool.values()) total += queuedBytes;
-    return total <= MAX_TOTAL_QUEUED_BYTES && entry.queuedBytes + bytes <= MAX_QUEUED_BYTES;
+    let totalBytes = bytes;
+    for (const { queuedBytes } of this.#pool.values()) totalBytes += queuedBytes;
+    return totalBytes <= MAX_TOTAL_QUEUED_BYTES && entry.queuedBytes + bytes <= MAX_QUEUED_BYTES;
   }
 }
 
 /** One connection, including the attempt to open it. */
 class PooledConnection {
   readonly #abort = new AbortController();
-  readonly #onEnd: () => void;
-  readonly #opened: Promise<TcpConnection | null>;
-  /** The latest write. */
+  readonly #onClose: () => void;
+  readonly #connection: Promise<TcpConnection | null>;
   #lastWrite: Promise<unknown> = Promise.resolve();
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
   /** Bytes passed to `send` and not yet written. */
   queuedBytes = 0;
-  readonly #topics = new Set<string>();
+  readonly #queuedDedupKeys = new Set<string>();
 
-  constructor(to: Address, authenticator: Authenticator | undefined, onEnd: () => void) {
-    this.#onEnd = onEnd;
-    this.#opened = this.#open(to, authenticator);
+  constructor(to: Address, authenticator: Authenticator | undefined, onClose: () => void) {
+    this.#onClose = onClose;
+    this.#connection = this.#open(to, authenticator);
   }
 
-  isQueued(topic: string | null): boolean {
-    return topic !== null && this.#topics.has(topic);
+  isQueued(dedupKey: string | null): boolean {
+    return dedupKey !== null && this.#queuedDedupKeys.has(dedupKey);
   }
 
-  send(frame: Uint8Array, topic: string | null): void {
+  send(frame: Uint8Array, dedupKey: string | null): void {
     clearTimeout(this.#idleTimer);
     this.queuedBytes += frame.length;
-    if (topic !== null) this.#topics.add(topic);
-    this.#lastWrite = this.#opened.then((connection) => connection?.sendFrame(frame)).then(() => {
-      this.queuedBytes -= frame.length;
-      if (topic !== null) this.#topics.delete(topic);
-      if (this.queuedBytes === 0) this.#startIdleTimer();
-    });
+    if (dedupKey !== null) this.#queuedDedupKeys.add(dedupKey);
+    this.#lastWrite = this.#connection.then((connection) => connection?.sendFrame(frame)).then(
+      () => {
+        this.queuedBytes -= frame.length;
+        if (dedupKey !== null) this.#queuedDedupKeys.delete(dedupKey);
+        if (this.queuedBytes === 0) this.#startIdleTimer();
+      },
+    );
   }
 
   /** Resolves when all queued messages have been written or dropped. */
@@ -158,13 +162,13 @@ class PooledConnection {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort();
     clearTimeout(this.#idleTimer);
-    void this.#opened.then((connection) => connection?.close());
-    this.#onEnd();
+    void this.#connection.then((connection) => connection?.close());
+    this.#onClose();
   }
 
   #startIdleTimer(): void {
     if (this.#abort.signal.aborted) return;
-    this.#idleTimer = setTimeout(() => this.close(), IDLE_MS);
+    this.#idleTimer = setTimeout(() => this.close(), IDLE_TIMEOUT_MS);
   }
 
   async #open(
@@ -180,10 +184,9 @@ class PooledConnection {
         maxFrameBytes: MAX_GOSSIP_BYTES,
         maxQueuedBytes: 2 * MAX_QUEUED_BYTES,
       });
-      // Nothing is received here, because replies go to the address in the message. This waits for
-      // the close.
-      const end = () => this.close();
-      void connection.receiveAll(end).then(end);
+      // Replies go to the address in the message, so this read only detects the close.
+      const close = () => this.close();
+      void connection.receiveAll(close).then(close);
       return connection;
     } catch {
       this.close(); // The node is unreachable, so the queue is dropped.

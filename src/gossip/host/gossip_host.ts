@@ -39,7 +39,7 @@ export const KEEP_BYTES = 64 * 1024 * 1024;
 /** The default number of rumors kept for other nodes. */
 export const KEEP_RUMORS = 100_000;
 
-/** A leaving node stops once none of its unconfirmed rumors has been confirmed for this long. */
+/** A leaving node stops waiting if no further rumor is confirmed within this time. */
 const LEAVE_TIMEOUT_MS: Millis = 10_000;
 
 export interface GossipHostOptions
@@ -54,9 +54,9 @@ export interface GossipHostOptions
    * Where other nodes reach it, if not at the listening address. Port 0 means the socket's port.
    */
   readonly advertise?: Address | undefined;
-  /** @default {KEEP_BYTES} */
+  /** @default {DEFAULT_KEEP_BYTES} */
   readonly keepBytes?: number;
-  /** @default {KEEP_RUMORS} */
+  /** @default {DEFAULT_KEEP_RUMORS} */
   readonly keepRumors?: number;
   /**
    * The emulated link for outgoing datagrams.
@@ -82,7 +82,7 @@ export interface GossipReport extends GossipStatus, GossipTraffic {
   readonly peers: readonly MemberRecord[];
   /** The contacts named by the user that don't answer. */
   readonly sought: readonly Contact[];
-  /** Counts of what the authenticator has rejected. */
+  /** Counts of the traffic that the authenticator has rejected. */
   readonly refused: Refusals;
 }
 
@@ -91,8 +91,8 @@ export class GossipHost implements GossipOutbox {
   readonly #transport: GossipTransport;
   readonly #node: GossipNode;
   readonly #events = new CallbackQueue();
-  readonly #left = Promise.withResolvers<void>();
-  readonly #failed = Promise.withResolvers<never>();
+  readonly #leaveFinished = Promise.withResolvers<void>();
+  readonly #failure = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
 
@@ -121,17 +121,17 @@ export class GossipHost implements GossipOutbox {
   }
 
   private constructor(options: GossipHostOptions, transport: GossipTransport) {
-    const { onEvent: _, link: _link, ...others } = options;
+    const { onEvent: _, link: _link, ...nodeOptions } = options;
     const run = randomNonZero();
     this.#options = options;
     this.#transport = transport;
-    this.#failed.promise.catch(() => {}); // Callers that await `failed` still get the error.
+    this.#failure.promise.catch(() => {}); // Callers that await `failed` still get the error.
     this.#node = new GossipNode(
       {
         ...DEFAULT_MEMBERSHIP,
         keepBytes: KEEP_BYTES,
         keepRumors: KEEP_RUMORS,
-        ...others,
+        ...nodeOptions,
         address: formatAddress(chooseAdvertisedAddress(options, transport.address)),
         run,
         incarnation: Date.now(),
@@ -149,7 +149,7 @@ export class GossipHost implements GossipOutbox {
 
   /** Rejects if the node has to stop because another process has its name. */
   get failed(): Promise<never> {
-    return this.#failed.promise;
+    return this.#failure.promise;
   }
 
   get report(): GossipReport {
@@ -175,32 +175,32 @@ export class GossipHost implements GossipOutbox {
    * @throws {RangeError} if the text is longer than {@linkcode MAX_RUMOR_BYTES}.
    */
   say(text: string): Rumor {
-    return this.#feed((now) => this.#node.say(text.toWellFormed(), now));
+    return this.#applyInput((now) => this.#node.say(text.toWellFormed(), now));
   }
 
   /** Joins the given node's network, as soon as that node is reachable. */
   join(name: NodeName, address: Address): void {
-    this.#feed((now) => this.#node.join({ name, address: formatAddress(address) }, now));
+    this.#applyInput((now) => this.#node.join({ name, address: formatAddress(address) }, now));
   }
 
   /** Leaves gracefully, and then closes. */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
-      this.#feed((now) => this.#node.leave(now));
-      await this.#untilLeft();
+      this.#applyInput((now) => this.#node.leave(now));
+      await this.#waitForLeave();
       this.#stop();
       await this.#transport.finish(LEAVE_TIMEOUT_MS);
     }
     await this.close();
   }
 
-  async #untilLeft(): Promise<void> {
+  async #waitForLeave(): Promise<void> {
     const done = new AbortController();
-    const left = this.#left.promise.then(() => done.abort());
-    for (let before = Infinity; !done.signal.aborted;) {
+    const left = this.#leaveFinished.promise.then(() => done.abort());
+    for (let previousUnconfirmed = Infinity; !done.signal.aborted;) {
       const { unheard } = this.#node.status;
-      if (unheard >= before) return;
-      before = unheard;
+      if (unheard >= previousUnconfirmed) return;
+      previousUnconfirmed = unheard;
       await Promise.race([left, pause(LEAVE_TIMEOUT_MS, done.signal)]);
     }
   }
@@ -221,12 +221,12 @@ export class GossipHost implements GossipOutbox {
 
   /** A port check's connection was accepted. */
   accepted(address: string): void {
-    this.#feed((now) => this.#node.accepted(address, now));
+    this.#applyInput((now) => this.#node.accepted(address, now));
   }
 
   /** A port check's connection was refused. */
   refused(address: string): void {
-    this.#feed((now) => this.#node.refused(address, now));
+    this.#applyInput((now) => this.#node.refused(address, now));
   }
 
   /** Returns whether the protocol's deadline is earlier than the timer. */
@@ -242,7 +242,7 @@ export class GossipHost implements GossipOutbox {
       this.#node.tick(now);
       this.#events.runAll();
     }
-    this.#schedule(now);
+    this.#scheduleNextTurn(now);
   }
 
   // --- GossipOutbox
@@ -267,17 +267,17 @@ export class GossipHost implements GossipOutbox {
     const reason =
       `another node, at ${address}, is also called ${this.#options.name}, and was started ` +
       "later: names must differ";
-    this.#events.add(() => this.#failed.reject(new Error(reason)));
+    this.#events.add(() => this.#failure.reject(new Error(reason)));
   }
 
   left(): void {
-    this.#left.resolve();
+    this.#leaveFinished.resolve();
   }
 
   // --- turns
 
   /** Feeds the protocol an input other than a message. */
-  #feed<T>(input: (now: Millis) => T): T {
+  #applyInput<T>(input: (now: Millis) => T): T {
     const result = input(performance.now());
     if (!this.#isClosed) this.#transport.scheduleTurn();
     this.#events.runAll();
@@ -285,7 +285,7 @@ export class GossipHost implements GossipOutbox {
   }
 
   /** Sets the node's only timer. If it fires early, it is simply set again. */
-  #schedule(now: Millis): void {
+  #scheduleNextTurn(now: Millis): void {
     const at = this.#node.deadline;
     if (at <= now) this.#transport.scheduleTurn();
     else this.#timer.set(at, now);
@@ -308,11 +308,14 @@ export function formatRumorId({ origin, run, seq }: RumorId): string {
  */
 function chooseAdvertisedAddress(
   { address, listen, advertise }: GossipHostOptions,
-  bound: Address,
+  boundAddress: Address,
 ): Address {
-  const { host, port } = advertisedAddress({ ...listen ?? address, port: bound.port }, advertise);
+  const { host, port } = advertisedAddress(
+    { ...listen ?? address, port: boundAddress.port },
+    advertise,
+  );
   if (!isUnspecified(host)) return { host, port };
-  // The file may have a public port that is forwarded to the fixed listening port.
+  // The machines file may list a public port that is forwarded to the fixed listening port.
   return advertise === undefined && listen?.port !== 0 ? address : { host: address.host, port };
 }
 

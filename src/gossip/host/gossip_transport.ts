@@ -3,13 +3,14 @@
  * lost.
  */
 
-import { type Address, readAddress } from "../../base/address.ts";
+import { type Address, formatAddress, readAddress } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
 import type { Authenticator } from "../../net/authenticator.ts";
 import { PATH_DATAGRAM_BYTES } from "../../net/datagram_sizes.ts";
 import { DatagramSocket } from "../../net/datagram_socket.ts";
 import { EmulatedSender } from "../../net/emulation/emulated_sender.ts";
 import type { LinkSpec } from "../../net/emulation/link_spec.ts";
+import { openTcp } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import { waitAtMost } from "../../os/pause.ts";
@@ -21,7 +22,6 @@ import {
   readGossip,
 } from "../wire/gossip_messages.ts";
 import { GOSSIP_DEADLINE_MS, GossipConnections } from "./gossip_connections.ts";
-import { type CheckHandler, RefusalChecks } from "./refusal_checks.ts";
 
 /** Larger messages go by TCP. Datagrams of this size pass every internet path unfragmented. */
 export const MAX_UDP_BYTES = 1200;
@@ -32,16 +32,16 @@ const MAX_CONNECTIONS = 128;
 /**
  * A new connection that sends nothing within this time is closed, so that it doesn't hold a slot.
  */
-const FIRST_MESSAGE_MS: Millis = 2000;
+const FIRST_MESSAGE_TIMEOUT_MS: Millis = 2000;
 
 /** How many free UDP ports to try when the port is 0. */
 const BIND_ATTEMPTS = 5;
 
-export interface GossipHandler extends CheckHandler {
+export interface GossipHandler extends PortCheckHandler {
   receive(message: GossipMessage): void;
   /** Called after all pending input has been delivered. */
   endTurn(): void;
-  /** Returns whether `endTurn` has any work. */
+  /** Returns whether `endTurn` has any work. A turn is one batch of input from the event loop. */
   needsTurn(): boolean;
 }
 
@@ -64,7 +64,7 @@ export class GossipTransport {
   readonly #server: TcpServer;
   readonly #sender: EmulatedSender;
   readonly #connections: GossipConnections;
-  readonly #checks: RefusalChecks;
+  readonly #portChecker: PortChecker;
   readonly #maxUdpBytes: number;
   #frames = 0;
   #frameBytes = 0;
@@ -113,7 +113,7 @@ export class GossipTransport {
           maxConnections: MAX_CONNECTIONS,
           maxFrameBytes: MAX_GOSSIP_BYTES,
           deadlineMs: GOSSIP_DEADLINE_MS,
-          firstDeadlineMs: FIRST_MESSAGE_MS,
+          firstDeadlineMs: FIRST_MESSAGE_TIMEOUT_MS,
           authenticator,
         },
       );
@@ -138,7 +138,7 @@ export class GossipTransport {
     this.#server = server;
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#sender = new EmulatedSender(socket, link, seed);
-    this.#checks = new RefusalChecks(handler);
+    this.#portChecker = new PortChecker(handler);
   }
 
   get address(): Address {
@@ -166,7 +166,7 @@ export class GossipTransport {
     const to = readAddress(address);
     const bytes = encodeGossip(message);
     if (to === null) this.#unsent++;
-    else if (bytes.length > this.#maxUdpBytes) this.#sendFrame(to, bytes, messageTopic(message));
+    else if (bytes.length > this.#maxUdpBytes) this.#sendFrame(to, bytes, toDedupKey(message));
     else if (!this.#sender.send(to, bytes)) this.#unsent++;
   }
 
@@ -175,7 +175,7 @@ export class GossipTransport {
    */
   check(address: string): void {
     const to = readAddress(address);
-    if (to !== null) this.#checks.check(to);
+    if (to !== null) this.#portChecker.check(to);
   }
 
   /** Calls the handler's `endTurn` after all other work of this turn. */
@@ -183,16 +183,16 @@ export class GossipTransport {
     this.#socket.scheduleTurn();
   }
 
-  /** Sends the queued messages for at most `withinMs`, and then closes. */
-  async finish(withinMs: Millis): Promise<void> {
-    const sent = waitAtMost(withinMs, this.#sender.drained());
-    await Promise.all([sent, this.#connections.finish(withinMs)]);
+  /** Sends the queued messages for at most `timeoutMs`, and then closes. */
+  async finish(timeoutMs: Millis): Promise<void> {
+    const sent = waitAtMost(timeoutMs, this.#sender.drained());
+    await Promise.all([sent, this.#connections.finish(timeoutMs)]);
     await this.close();
   }
 
   /** Closes immediately. */
   async close(): Promise<void> {
-    this.#checks.close();
+    this.#portChecker.close();
     this.#sender.close();
     this.#connections.close();
     await Promise.all([this.#socket.close(), this.#server.close()]);
@@ -222,8 +222,8 @@ export class GossipTransport {
     this.#handler.receive(message);
   }
 
-  #sendFrame(to: Address, bytes: Uint8Array, topic: string | null): void {
-    if (!this.#connections.send(to, bytes, topic)) {
+  #sendFrame(to: Address, bytes: Uint8Array, dedupKey: string | null): void {
+    if (!this.#connections.send(to, bytes, dedupKey)) {
       this.#unsent++;
       return;
     }
@@ -236,8 +236,67 @@ export class GossipTransport {
  * Returns a key for the rumors in a message, to detect duplicates in a send queue; null for other
  * messages.
  */
-function messageTopic(message: GossipMessage): string | null {
+function toDedupKey(message: GossipMessage): string | null {
   if (message.type === "supply") return "supply";
   if (message.type !== "push") return null;
   return message.rumors.map(({ origin, run, seq }) => `${origin} ${run} ${seq}`).join();
+}
+
+/** The maximum number of concurrent port checks. Further ones are skipped. */
+const MAX_PORT_CHECKS = 64;
+
+const PORT_CHECK_TIMEOUT_MS: Millis = 2000;
+
+/** Receives the results of port checks. A check that times out reports nothing. */
+interface PortCheckHandler {
+  accepted(address: string): void;
+  refused(address: string): void;
+}
+
+/**
+ * Checks whether other nodes' TCP ports accept connections.
+ *
+ * The machine of a killed process refuses them, while that of a busy or stopped process accepts
+ * them. A firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
+ */
+class PortChecker {
+  readonly #handler: PortCheckHandler;
+  readonly #inFlight = new Map<string, AbortController>();
+
+  constructor(handler: PortCheckHandler) {
+    this.#handler = handler;
+  }
+
+  /** Checks an address, unless a check of it is in flight. */
+  check(address: Address): void {
+    const key = formatAddress(address);
+    if (this.#inFlight.has(key) || this.#inFlight.size >= MAX_PORT_CHECKS) return;
+    const abort = new AbortController();
+    this.#inFlight.set(key, abort);
+    void this.#check(key, address, abort.signal);
+  }
+
+  /** Aborts all checks. */
+  close(): void {
+    for (const abort of this.#inFlight.values()) abort.abort();
+  }
+
+  async #check(key: string, address: Address, signal: AbortSignal): Promise<void> {
+    const result = await this.#connect(address, signal);
+    this.#inFlight.delete(key);
+    if (result !== null && !signal.aborted) this.#handler[result](key);
+  }
+
+  async #connect(address: Address, signal: AbortSignal): Promise<keyof PortCheckHandler | null> {
+    try {
+      const connection = await openTcp("node", address, {
+        timeoutMs: PORT_CHECK_TIMEOUT_MS,
+        signal,
+      });
+      connection.close();
+      return "accepted";
+    } catch (error) {
+      return (error as Error).cause instanceof Deno.errors.ConnectionRefused ? "refused" : null;
+    }
+  }
 }

@@ -1,10 +1,11 @@
 /**
  * Anti-entropy (Demers et al. 1987, sections 1.3 and 1.5), the backstop for rumor mongering: two
- * nodes compare all the rumors they have seen, and each sends what the other is missing.
+ * nodes compare all the rumors they have seen, and each sends the rumors that the other is missing.
  *
- * The initiator sends a digest. The partner supplies the missing rumors, and sends its own digest
- * if it is missing some too. An incomplete supply is followed by another digest and another supply.
- * If no supply arrives in time, the initiator tries another partner.
+ * The initiator sends a digest. The partner replies with a `supply` message that holds the missing
+ * rumors, and sends its own digest if it is missing some too. An incomplete supply is followed by
+ * another digest and another supply. If no supply arrives in time, the initiator tries another
+ * partner.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -17,16 +18,15 @@ import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
 /**
  * The limits of one supply, in UTF-16 units of text and in rumors. A single rumor may be larger.
  */
-const SUPPLY_UNITS = 128 * 1024;
-const SUPPLY_RUMORS = 500;
+const MAX_SUPPLY_TEXT_LENGTH = 128 * 1024;
+const MAX_SUPPLY_RUMORS = 500;
 
 /** Early exchanges, with joining nodes or after rumors have cooled, are spread over this time. */
-const EARLY_EXCHANGE_MS: Millis = 1000;
+const EARLY_EXCHANGE_WINDOW_MS: Millis = 1000;
 
 /**
- * The number of early exchanges after rumors have cooled. If one node of many was missed, and each
- * node starts c exchanges, they all miss it with probability e^-c, and it has to wait for the
- * regular interval.
+ * The number of early exchanges after rumors have cooled. If a rumor missed one node of many, and
+ * each node starts c exchanges, that node is left for the regular interval with probability e^-c.
  */
 const EARLY_EXCHANGES = 2;
 
@@ -36,7 +36,6 @@ const ANSWER_TIMEOUT_MS: Millis = 1000;
 /** The maximum number of attempts. After that, the node waits for the next regular exchange. */
 const MAX_ATTEMPTS = 4;
 
-/** Sends to the partner. */
 export type SendToPartner = (message: RumorMessage) => void;
 
 export class AntiEntropy {
@@ -44,40 +43,36 @@ export class AntiEntropy {
   readonly #store: RumorStore;
   readonly #random: Random;
   readonly #intervalMs: Millis | null;
-  readonly #supplyRumors: number;
+  readonly #maxSupplyRumors: number;
   /** When the next exchange is due. */
-  #at: Millis;
-  /** The partner for that exchange; null for a random one. */
-  #address: string | null = null;
+  #exchangeAt: Millis;
+  /** The partner for the next exchange; null for a random one. */
+  #partnerAddress: string | null = null;
   /** When the answer to a digest is overdue; Infinity if no answer is awaited. */
-  #answerBy: Millis = Infinity;
-  #tries = 0;
-  /** The remaining early exchanges. */
-  #earlyExchanges = 0;
+  #answerDeadline: Millis = Infinity;
+  #attempts = 0;
+  #earlyExchangesLeft = 0;
 
-  /**
-   * @param intervalMs The mean time between exchanges; null to disable them.
-   * @param supplyRumors The maximum number of rumors in one supply.
-   */
+  /** @param intervalMs The mean time between exchanges; null to disable them. */
   constructor(
     seen: SeenRumors,
     store: RumorStore,
     intervalMs: Millis | null,
     random: Random,
     now: Millis,
-    supplyRumors = SUPPLY_RUMORS,
+    maxSupplyRumors = MAX_SUPPLY_RUMORS,
   ) {
     this.#seen = seen;
-    this.#supplyRumors = supplyRumors;
+    this.#maxSupplyRumors = maxSupplyRumors;
     this.#store = store;
     this.#random = random;
     this.#intervalMs = intervalMs;
-    this.#at = this.#nextExchangeAt(now);
+    this.#exchangeAt = this.#drawNextExchangeTime(now);
   }
 
   /** When the next exchange or retry is due; Infinity if never. */
   get deadline(): Millis {
-    return Math.min(this.#at, this.#answerBy);
+    return Math.min(this.#exchangeAt, this.#answerDeadline);
   }
 
   /**
@@ -85,9 +80,12 @@ export class AntiEntropy {
    * missing here.
    */
   peerUp(address: string, now: Millis): void {
-    if (this.#intervalMs === null || this.#address !== null) return;
-    this.#address = address;
-    this.#at = Math.min(this.#at, now + this.#random.float() * EARLY_EXCHANGE_MS);
+    if (this.#intervalMs === null || this.#partnerAddress !== null) return;
+    this.#partnerAddress = address;
+    this.#exchangeAt = Math.min(
+      this.#exchangeAt,
+      now + this.#random.float() * EARLY_EXCHANGE_WINDOW_MS,
+    );
   }
 
   /**
@@ -96,8 +94,11 @@ export class AntiEntropy {
    */
   scheduleEarly(now: Millis): void {
     if (this.#intervalMs === null) return;
-    this.#earlyExchanges = EARLY_EXCHANGES;
-    this.#at = Math.min(this.#at, now + this.#random.float() * EARLY_EXCHANGE_MS);
+    this.#earlyExchangesLeft = EARLY_EXCHANGES;
+    this.#exchangeAt = Math.min(
+      this.#exchangeAt,
+      now + this.#random.float() * EARLY_EXCHANGE_WINDOW_MS,
+    );
   }
 
   /**
@@ -105,20 +106,20 @@ export class AntiEntropy {
    * "random" for a random member, or null if no exchange is due.
    */
   takeDuePartner(now: Millis): string | "random" | null {
-    if (now >= this.#answerBy && this.#tries < MAX_ATTEMPTS) {
+    if (now >= this.#answerDeadline && this.#attempts < MAX_ATTEMPTS) {
       GOSSIP_COVERAGE_POINTS.askedAnother.hit();
       this.#expectAnswer(now);
       return "random";
     }
-    if (now >= this.#answerBy) this.#answerBy = Infinity;
-    if (now < this.#at) return null;
-    const address = this.#address;
-    this.#address = null;
-    this.#earlyExchanges = Math.max(0, this.#earlyExchanges - 1);
-    this.#at = this.#earlyExchanges > 0
-      ? now + EARLY_EXCHANGE_MS * (0.5 + this.#random.float())
-      : this.#nextExchangeAt(now);
-    this.#tries = 0;
+    if (now >= this.#answerDeadline) this.#answerDeadline = Infinity;
+    if (now < this.#exchangeAt) return null;
+    const address = this.#partnerAddress;
+    this.#partnerAddress = null;
+    this.#earlyExchangesLeft = Math.max(0, this.#earlyExchangesLeft - 1);
+    this.#exchangeAt = this.#earlyExchangesLeft > 0
+      ? now + EARLY_EXCHANGE_WINDOW_MS * (0.5 + this.#random.float())
+      : this.#drawNextExchangeTime(now);
+    this.#attempts = 0;
     this.#expectAnswer(now);
     return address ?? "random";
   }
@@ -130,7 +131,7 @@ export class AntiEntropy {
 
   /** Answers a digest, even if there is nothing to supply. */
   answer({ entries, isQuestion }: Digest, now: Millis, send: SendToPartner): void {
-    send(this.#supplyFor(new DigestIndex(entries)));
+    send(this.#buildSupply(new DigestIndex(entries)));
     if (!isQuestion || !this.#seen.isMissingAnyOf(entries)) return;
     GOSSIP_COVERAGE_POINTS.askedBack.hit();
     this.#sendOwnDigest(now, send);
@@ -138,21 +139,21 @@ export class AntiEntropy {
 
   /** Handles a supply whose rumors have been stored. `isAnyNew` is whether any of them was new. */
   supplied({ isMore }: Supply, isAnyNew: boolean, now: Millis, send: SendToPartner): void {
-    this.#answerBy = Infinity;
-    // If some rumors were missing, more may be, as after a partition.
+    this.#answerDeadline = Infinity;
+    // If some rumors were missing, others may be missing too, as after a partition.
     if (isAnyNew) this.scheduleEarly(now);
     if (isMore && isAnyNew) this.#sendOwnDigest(now, send);
   }
 
   #sendOwnDigest(now: Millis, send: SendToPartner): void {
-    this.#tries = 0;
+    this.#attempts = 0;
     this.#expectAnswer(now);
     send(this.#replyDigest());
   }
 
   #expectAnswer(now: Millis): void {
-    this.#tries++;
-    this.#answerBy = now + ANSWER_TIMEOUT_MS;
+    this.#attempts++;
+    this.#answerDeadline = now + ANSWER_TIMEOUT_MS;
   }
 
   #replyDigest(): Digest {
@@ -160,25 +161,25 @@ export class AntiEntropy {
   }
 
   /** Returns the rumors that are missing from a digest, oldest first. */
-  #supplyFor(theirs: DigestIndex): Supply {
+  #buildSupply(partnerDigest: DigestIndex): Supply {
     const rumors: Rumor[] = [];
-    let units = 0;
+    let textLength = 0;
     for (const rumor of this.#store.all) {
-      if (theirs.has(rumor)) continue;
-      const isFull = units + rumor.text.length > SUPPLY_UNITS ||
-        rumors.length >= this.#supplyRumors;
+      if (partnerDigest.has(rumor)) continue;
+      const isFull = textLength + rumor.text.length > MAX_SUPPLY_TEXT_LENGTH ||
+        rumors.length >= this.#maxSupplyRumors;
       if (isFull && rumors.length > 0) {
         GOSSIP_COVERAGE_POINTS.supplyCut.hit();
         return { type: "supply", rumors, isMore: true };
       }
       rumors.push(rumor);
-      units += rumor.text.length;
+      textLength += rumor.text.length;
     }
     return { type: "supply", rumors, isMore: false };
   }
 
   /** Adds jitter, so that nodes started together don't exchange at the same time. */
-  #nextExchangeAt(now: Millis): Millis {
+  #drawNextExchangeTime(now: Millis): Millis {
     return this.#intervalMs === null
       ? Infinity
       : now + this.#intervalMs * (0.5 + this.#random.float());

@@ -62,7 +62,7 @@ export class Contacts {
    */
   add({ name, address }: Contact, attempts: number, now: Millis): void {
     const key = `${name}\n${address}`;
-    if (attempts === Infinity) this.#forgetOthers(name, address);
+    if (attempts === Infinity) this.#forgetOtherAddresses(name, address);
     const attemptsLeft = Math.max(attempts, this.#requests.get(key)?.attemptsLeft ?? 0);
     if (this.#requests.size >= MAX_MEMBERS && !this.#requests.has(key)) return;
     this.#requests.set(key, {
@@ -102,20 +102,20 @@ export class Contacts {
 
   /** Returns the contacts that are due for a request, and schedules their retries. */
   take(now: Millis): Contact[] {
-    const due: Contact[] = [];
+    const dueContacts: Contact[] = [];
     for (const [key, request] of this.#requests) {
       if (request.at > now) continue;
-      const { name, address, seenAt } = request;
-      due.push({ name, address });
-      if (seenAt !== address) due.push({ name, address: seenAt });
+      const { name, address, seenAt: recordAddress } = request;
+      dueContacts.push({ name, address });
+      if (recordAddress !== address) dueContacts.push({ name, address: recordAddress });
       request.at = now + request.backoffMs;
       request.backoffMs = Math.min(2 * request.backoffMs, MAX_BACKOFF_MS);
       if (--request.attemptsLeft <= 0) this.#requests.delete(key);
     }
-    return due;
+    return dueContacts;
   }
 
-  #forgetOthers(name: NodeName, address: string): void {
+  #forgetOtherAddresses(name: NodeName, address: string): void {
     for (const [key, request] of this.#requests) {
       if (request.name === name && request.address !== address) this.#requests.delete(key);
     }

@@ -32,7 +32,7 @@ import { Refusals } from "./refusals.ts";
 import { Suspicions } from "./suspicions.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
-const REPEAT_FRACTION = 1 / 2;
+const PING_REPEAT_FRACTION = 1 / 2;
 
 /** The maximum number of members asked to probe a suspect, halfway through its suspicion. */
 const SUSPECT_PROBE_FANOUT = 32;
@@ -61,14 +61,14 @@ export class FailureDetector {
   readonly #options: MembershipOptions;
   readonly #table: MemberTable;
   readonly #outbox: DetectorOutbox;
-  readonly #order: ProbeOrder;
+  readonly #probeOrder: ProbeOrder;
   readonly #suspicions: Suspicions;
   readonly #refusals: Refusals;
   readonly #relays = new PingRelays();
   /** Null if there was no member to probe in this period. */
   #probe: Probe | null = null;
   #periodEndsAt: Millis;
-  #lastNumber = 0;
+  #lastProbeId = 0;
 
   constructor(
     options: MembershipOptions,
@@ -80,7 +80,7 @@ export class FailureDetector {
     this.#options = options;
     this.#table = table;
     this.#outbox = outbox;
-    this.#order = new ProbeOrder(table, random);
+    this.#probeOrder = new ProbeOrder(table, random);
     this.#suspicions = new Suspicions(options.suspicionMs, options.probeTimeoutMs);
     this.#refusals = new Refusals(table, outbox, options.probeTimeoutMs);
     // Keeps nodes that start together from probing in step.
@@ -98,15 +98,15 @@ export class FailureDetector {
   /** Handles a change of a member's record. */
   changed(record: MemberRecord, change: MemberChange, now: Millis): void {
     const { name, state } = record;
-    if (change === "up") this.#order.add(name);
+    if (change === "up") this.#probeOrder.add(name);
     if (state === "suspect") this.#suspicions.start(name, now);
     else this.#suspicions.end(name);
     this.#refusals.changed(record);
   }
 
   /**
-   * Handles another node's report that this suspect is dead. Unless the suspect has refused this
-   * node too, it is probed directly.
+   * Handles another node's report that this suspect is dead. The suspect is probed directly, unless
+   * its port has refused this node too.
    */
   reportedDead(name: NodeName, now: Millis): void {
     if (!this.#refusals.reported(name, now)) this.#suspicions.startNotifying(name, now);
@@ -121,23 +121,23 @@ export class FailureDetector {
   /** Pings the target for the node at `address`. */
   receivePingRequest(message: PingRequest, address: string): void {
     const { target } = message;
-    const number = ++this.#lastNumber;
+    const probeId = ++this.#lastProbeId;
     const record = this.#table.get(target);
-    this.#relays.add(number, message, address);
+    this.#relays.add(probeId, message, address);
     if (record?.state === "suspect") this.#outbox.attach(record);
-    this.#outbox.send(message.address, { type: "ping", target, probe: number });
+    this.#outbox.send(message.address, { type: "ping", target, probe: probeId });
     if (message.probe === REFUSAL_PROBE && record?.address === message.address) {
       this.#refusals.requested(record, address);
     }
   }
 
   /** Handles an ack for a direct, indirect or relayed ping. */
-  receiveAck({ target, probe: number }: Ack): void {
+  receiveAck({ target, probe: probeId }: Ack): void {
     const probe = this.#probe;
-    if (probe?.target === target && probe.number === number) this.heardFrom(target);
-    // Only its TCP port may have answered, so it stays a suspect.
-    if (number === REFUSAL_PROBE) this.#refusals.reached(target);
-    const relay = this.#relays.take(number, target);
+    if (probe?.target === target && probe.number === probeId) this.heardFrom(target);
+    // The ack may mean only that the target's TCP port accepted, so it stays a suspect.
+    if (probeId === REFUSAL_PROBE) this.#refusals.reached(target);
+    const relay = this.#relays.take(probeId, target);
     if (relay === undefined) return;
     GOSSIP_COVERAGE_POINTS.relayed.hit();
     // If the target has just refuted a suspicion, this informs the requester.
@@ -146,7 +146,7 @@ export class FailureDetector {
     this.#outbox.send(relay.address, { type: "ack", target, probe: relay.probe });
   }
 
-  /** Records that another member was refused by the target too. */
+  /** Records that the target's port has refused another member too. */
   receiveNack({ target }: Nack, from: NodeName, now: Millis): void {
     this.#refusals.receiveNack(target, from, now);
   }
@@ -162,20 +162,20 @@ export class FailureDetector {
     const isSilent = probe !== null && probe.isIndirectSent && !probe.isAnswered;
     const names = new Set(this.#suspicions.names);
     if (isSilent) names.add(probe.target);
-    const silent = [...names].filter((name) => this.#table.isUp(name))
+    const silentMembers = [...names].filter((name) => this.#table.isUp(name))
       .map((name) => this.#table.get(name)!)
       .filter((record) => record.address === address);
-    this.#refusals.refused(address, silent, now);
+    this.#refusals.refused(address, silentMembers, now);
   }
 
   tick(now: Millis): void {
     for (const name of this.#suspicions.expired(now)) {
       GOSSIP_COVERAGE_POINTS.expired.hit();
-      this.#accuse(name, "dead", now);
+      this.#reportFailure(name, "dead", now);
     }
     for (const name of this.#refusals.tick(now)) {
       GOSSIP_COVERAGE_POINTS.refused.hit();
-      this.#accuse(name, "dead", now);
+      this.#reportFailure(name, "dead", now);
     }
     for (const name of this.#suspicions.takeDueNotifications(now)) this.#notifySuspect(name);
     for (const name of this.#suspicions.takeDueIndirectProbes(now)) this.#notifyIndirectly(name);
@@ -191,7 +191,7 @@ export class FailureDetector {
     const probe = this.#probe;
     if (probe === null || probe.isAnswered) return;
     if (this.#table.get(probe.target)?.state === "alive") {
-      this.#accuse(probe.target, "suspect", now);
+      this.#reportFailure(probe.target, "suspect", now);
     }
     this.#suspicions.confirm(probe.target, now);
   }
@@ -199,10 +199,10 @@ export class FailureDetector {
   #startPeriod(now: Millis): void {
     const { probeIntervalMs, probeTimeoutMs } = this.#options;
     this.#periodEndsAt = now + probeIntervalMs;
-    const record = this.#order.take();
+    const record = this.#probeOrder.take();
     this.#probe = record === undefined ? null : {
       target: record.name,
-      number: ++this.#lastNumber,
+      number: ++this.#lastProbeId,
       pingAt: now,
       indirectAt: now + probeTimeoutMs,
       isIndirectSent: false,
@@ -220,7 +220,7 @@ export class FailureDetector {
       return;
     }
     if (now >= probe.pingAt) {
-      probe.pingAt = now + REPEAT_FRACTION * this.#options.probeTimeoutMs;
+      probe.pingAt = now + PING_REPEAT_FRACTION * this.#options.probeTimeoutMs;
       if (record.state === "suspect") this.#outbox.attach(record);
       this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.number });
     }
@@ -230,10 +230,10 @@ export class FailureDetector {
     }
   }
 
-  #probeIndirectly({ name: target, address }: MemberRecord, number: number): void {
+  #probeIndirectly({ name: target, address }: MemberRecord, probeId: number): void {
     this.#outbox.check(address);
-    for (const other of this.#table.sample(this.#options.indirectProbes, target)) {
-      this.#outbox.send(other.address, { type: "ping-request", target, address, probe: number });
+    for (const helper of this.#table.sample(this.#options.indirectProbes, target)) {
+      this.#outbox.send(helper.address, { type: "ping-request", target, address, probe: probeId });
     }
   }
 
@@ -250,13 +250,13 @@ export class FailureDetector {
   #notifyIndirectly(target: NodeName): void {
     const record = this.#table.get(target)!;
     const { address } = record;
-    for (const other of this.#table.sample(SUSPECT_PROBE_FANOUT, target)) {
+    for (const helper of this.#table.sample(SUSPECT_PROBE_FANOUT, target)) {
       this.#outbox.attach(record);
-      this.#outbox.send(other.address, { type: "ping-request", target, address, probe: 0 });
+      this.#outbox.send(helper.address, { type: "ping-request", target, address, probe: 0 });
     }
   }
 
-  #accuse(name: NodeName, state: MemberState, now: Millis): void {
+  #reportFailure(name: NodeName, state: MemberState, now: Millis): void {
     const record = this.#table.get(name);
     if (record !== undefined) this.#outbox.accuse({ ...record, state }, now);
   }
@@ -315,21 +315,21 @@ interface Relay {
   readonly probe: number;
 }
 
-/** The unanswered pings sent for other nodes (SWIM, section 3.1), by our own probe number. */
+/** The unanswered pings sent for other nodes (SWIM, section 3.1), by this node's probe ID. */
 class PingRelays {
   readonly #relays = new Map<number, Relay>();
 
-  /** Records that ping `number` was sent for the node at this address. */
-  add(number: number, { target, probe }: PingRequest, address: string): void {
-    this.#relays.set(number, { target, address, probe });
+  /** Records that ping `probeId` was sent for the node at this address. */
+  add(probeId: number, { target, probe }: PingRequest, address: string): void {
+    this.#relays.set(probeId, { target, address, probe });
     if (this.#relays.size > MAX_RELAYS) this.#relays.delete(this.#relays.keys().next().value!);
   }
 
   /** Removes and returns the relay for an answered ping, if it is still pending. */
-  take(number: number, target: NodeName): Relay | undefined {
-    const relay = this.#relays.get(number);
+  take(probeId: number, target: NodeName): Relay | undefined {
+    const relay = this.#relays.get(probeId);
     if (relay?.target !== target) return undefined;
-    this.#relays.delete(number);
+    this.#relays.delete(probeId);
     return relay;
   }
 }

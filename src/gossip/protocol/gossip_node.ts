@@ -18,6 +18,7 @@ import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import type { Contact } from "./contacts.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import {
   GOSSIP_RULES,
   type GossipOptions,
@@ -42,7 +43,6 @@ import {
   type RumorId,
   type Supply,
 } from "./messages.ts";
-import { PullLimiter } from "./pull_limiter.ts";
 import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
 import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
 import { type RumorKey, RumorStore, toRumorKey } from "./rumor_store.ts";
@@ -70,22 +70,25 @@ export class GossipNode {
   readonly #outbox: GossipOutbox;
   readonly #rules: GossipRules;
   readonly #membership: Membership;
-  readonly #hot: HotRumors;
+  readonly #hotRumors: HotRumors;
   readonly #antiEntropy: AntiEntropy;
   readonly #seen: SeenRumors;
   readonly #store: RumorStore;
   readonly #packer = new RumorPacker();
-  readonly #wanted = new WantedRumors();
+  readonly #requestedRumors = new WantedRumors();
   readonly #tracker = new RumorTracker();
   readonly #arrivals = new Arrivals();
   readonly #counts: GossipCounts = { rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0 };
-  #seq = 0;
-  #heard = 0;
+  #lastSeq = 0;
+  #seenCount = 0;
   #hopsSum = 0;
   #maxHops = 0;
   readonly #unconfirmed = new UnconfirmedRumors();
   readonly #pullLimiter = new PullLimiter();
-  /** Whether pushes get feedback. False as long as all nodes appear to be blind. */
+  /**
+   * Whether this node answers pushes with feedback. False while all nodes appear to be in blind
+   * mode.
+   */
   #givesFeedback: boolean;
   /** Whether `join` has been called. */
   #hasContact = false;
@@ -108,7 +111,7 @@ export class GossipNode {
     this.#seen = new SeenRumors(MAX_RUNS, maxPieces);
     this.#store = new RumorStore(keepRumors, keepBytes);
     const firstRoundAt = now + options.intervalMs * random.float();
-    this.#hot = new HotRumors(options, rules, random.fork(1), firstRoundAt, () => {
+    this.#hotRumors = new HotRumors(options, rules, random.fork(1), firstRoundAt, () => {
       this.#antiEntropy.scheduleEarly(this.#now);
     });
     const intervalMs = rules.hasAntiEntropy ? antiEntropyMs : null;
@@ -125,7 +128,7 @@ export class GossipNode {
       {
         send: (address, body) => this.#send(address, body),
         check: (address) => outbox.check(address),
-        peer: (name, isUp, address) => this.#peer(name, isUp, address),
+        peer: (name, isUp, address) => this.#peerChanged(name, isUp, address),
         displaced: (address) => outbox.displaced(address),
         left: () => outbox.left(),
       },
@@ -139,22 +142,22 @@ export class GossipNode {
     const deadline = this.#membership.deadline;
     if (this.#isLeaving) return Math.min(deadline, this.#unconfirmed.deadline);
     const { deadline: inquiryAt } = this.#tracker;
-    return Math.min(deadline, this.#antiEntropy.deadline, this.#hot.deadline, inquiryAt);
+    return Math.min(deadline, this.#antiEntropy.deadline, this.#hotRumors.deadline, inquiryAt);
   }
 
   get status(): GossipStatus {
-    const others = this.members.filter(({ name }) => name !== this.#options.name);
-    const up = others.filter(({ name }) => this.#membership.isUp(name)).length;
-    const fromOthers = this.#heard - this.#seq;
+    const peers = this.members.filter(({ name }) => name !== this.#options.name);
+    const up = peers.filter(({ name }) => this.#membership.isUp(name)).length;
+    const receivedCount = this.#seenCount - this.#lastSeq;
     return {
       ...this.#counts,
       up,
-      down: others.length - up,
-      heard: this.#heard,
+      down: peers.length - up,
+      heard: this.#seenCount,
       kept: this.#store.size,
-      hot: this.#hot.count,
+      hot: this.#hotRumors.count,
       unheard: this.#unconfirmed.count,
-      meanHops: fromOthers === 0 ? 0 : this.#hopsSum / fromOthers,
+      meanHops: receivedCount === 0 ? 0 : this.#hopsSum / receivedCount,
       maxHops: this.#maxHops,
       measures: this.#tracker.measures,
     };
@@ -167,7 +170,7 @@ export class GossipNode {
 
   /** The number of hot rumors; cheaper than `status`. */
   get hotCount(): number {
-    return this.#hot.count;
+    return this.#hotRumors.count;
   }
 
   /** The contacts named by the user that don't answer. */
@@ -192,13 +195,13 @@ export class GossipNode {
       throw new RangeError(`A rumor has at most ${MAX_RUMOR_BYTES} bytes`);
     }
     const { name: origin, run, wantsReceipts: wantsReceipt } = this.#options;
-    const rumor: Rumor = { origin, run, seq: ++this.#seq, text, wantsReceipt, hops: 0 };
+    const rumor: Rumor = { origin, run, seq: ++this.#lastSeq, text, wantsReceipt, hops: 0 };
     this.#now = now;
-    if (wantsReceipt) this.#tracker.track(rumor.seq, this.#othersUp(), now);
+    if (wantsReceipt) this.#tracker.track(rumor.seq, this.#livePeerNames(), now);
     this.#seen.add(rumor);
-    this.#keep(rumor);
+    this.#storeAndDeliver(rumor);
     const isLarge = this.#packer.isLarge(rumor);
-    // Only track a rumor that will be answered. Offers always are.
+    // Only track a rumor that receivers will answer. They always answer the offer of a large rumor.
     if (wantsReceipt || this.#options.reaction === "feedback" || isLarge) {
       this.#unconfirmed.add(toRumorKey(rumor), isLarge);
     }
@@ -228,9 +231,9 @@ export class GossipNode {
 
   #flushUnconfirmed(): void {
     const isAlone = !this.#hasContact && this.members.length === 1;
-    const due = this.#unconfirmed.due(this.#now, isAlone);
-    if (due === "leave") this.#membership.leave(this.#now);
-    if (due !== "repeat") return;
+    const action = this.#unconfirmed.due(this.#now, isAlone);
+    if (action === "leave") this.#membership.leave(this.#now);
+    if (action !== "repeat") return;
     const rumors = this.#unconfirmed.next((key) => this.#store.get(key) !== undefined)
       .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
@@ -263,7 +266,11 @@ export class GossipNode {
       }
       case "digest":
         if (!this.#rules.hasAntiEntropy) return;
-        return this.#antiEntropy.answer(message, now, (body) => this.#supplyTo(address, body));
+        return this.#antiEntropy.answer(
+          message,
+          now,
+          (body) => this.#sendExchangeMessage(address, body),
+        );
       case "supply":
         return this.#receiveSupply(message, address);
       default:
@@ -289,21 +296,21 @@ export class GossipNode {
     if (this.#isLeaving) return this.#flushUnconfirmed();
     const partner = this.#antiEntropy.takeDuePartner(now);
     if (partner !== null) this.#startExchange(partner);
-    if (this.#hot.isFreshDue(now)) this.#pushFresh();
-    if (this.#hot.isRoundDue(now)) this.#runRound();
-    if (now >= this.#tracker.deadline) this.#inquire();
+    if (this.#hotRumors.isFreshDue(now)) this.#pushFresh();
+    if (this.#hotRumors.isRoundDue(now)) this.#runRound();
+    if (now >= this.#tracker.deadline) this.#requestMissingReceipts();
   }
 
   // --- sending rumors
 
   #makeHot(key: RumorKey): void {
     // A rumor larger than the whole store has already been evicted.
-    if (this.#store.get(key) !== undefined) this.#hot.learn(key, this.#now);
+    if (this.#store.get(key) !== undefined) this.#hotRumors.learn(key, this.#now);
   }
 
   /** Pushes the rumors that have just arrived. */
   #pushFresh(): void {
-    const fresh = this.#hot.takeFresh(this.#now);
+    const fresh = this.#hotRumors.takeFresh(this.#now);
     if (fresh.length === 0) return;
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
       this.#sendRumors(fresh, address);
@@ -312,12 +319,12 @@ export class GossipNode {
 
   /** Pushes hot rumors to random partners, or pulls theirs, depending on the mode. */
   #runRound(): void {
-    this.#hot.startRound(this.#now);
+    this.#hotRumors.startRound(this.#now);
     for (const { address } of this.#membership.sample(this.#options.fanout)) {
-      if (this.#hot.pushes) this.#sendRumors(this.#hot.batch, address);
-      if (this.#hot.pulls) this.#send(address, { type: "pull" });
+      if (this.#hotRumors.pushes) this.#sendRumors(this.#hotRumors.batch, address);
+      if (this.#hotRumors.pulls) this.#send(address, { type: "pull" });
     }
-    this.#hot.endRound(this.#now);
+    this.#hotRumors.endRound(this.#now);
   }
 
   /** Sends rumors to one partner. */
@@ -327,7 +334,7 @@ export class GossipNode {
       const rumor = this.#store.get(key);
       if (rumor === undefined) continue;
       rumors.push({ ...rumor, hops: rumor.hops + 1 });
-      this.#hot.sent(key);
+      this.#hotRumors.sent(key);
     }
     this.#sendAll(rumors, address);
   }
@@ -358,12 +365,12 @@ export class GossipNode {
   }
 
   /**
-   * Answers a pull with the hot rumors. The sender may only give its own rumors to nodes that pull,
-   * so a node in `push` mode pulls back.
+   * Answers a pull with the hot rumors. A sender in `pull` mode never pushes its own rumors, so a
+   * node in `push` mode pulls back to get them.
    */
   #receivePull(address: string): void {
-    this.#sendRumors(this.#hot.batch, address);
-    if (!this.#hot.pulls && this.#pullLimiter.tryPull(address, this.#now)) {
+    this.#sendRumors(this.#hotRumors.batch, address);
+    if (!this.#hotRumors.pulls && this.#pullLimiter.tryPull(address, this.#now)) {
       this.#send(address, { type: "pull" });
     }
   }
@@ -373,25 +380,27 @@ export class GossipNode {
     const fresh: RumorId[] = [];
     for (const rumor of rumors) {
       if (this.#seen.has(rumor)) known.push(toRumorId(rumor));
-      // A rumor that was requested from another node is neither known nor requested again.
-      else if (this.#wanted.want(toRumorKey(rumor), this.#now)) fresh.push(toRumorId(rumor));
+      // A rumor that was already requested from another node is left out of the feedback.
+      else if (this.#requestedRumors.want(toRumorKey(rumor), this.#now)) {
+        fresh.push(toRumorId(rumor));
+      }
     }
     if (known.length + fresh.length > 0) this.#send(address, { type: "feedback", known, fresh });
   }
 
   #receiveFeedback({ known, fresh }: Feedback, address: string): void {
-    // A node that answers a push wants feedback too. All nodes answer offers, so those show
-    // nothing.
+    // A node that answers a push wants feedback too. An answer to an offer proves nothing, since
+    // all nodes send those.
     this.#givesFeedback ||= [...known, ...fresh].some((id) => {
       const rumor = this.#store.get(toRumorKey(id));
       return rumor !== undefined && !this.#packer.isLarge(rumor);
     });
     for (const id of known) {
-      this.#hot.answered(toRumorKey(id), true);
+      this.#hotRumors.answered(toRumorKey(id), true);
       this.#unconfirmed.confirm(toRumorKey(id), this.#now);
     }
     for (const id of fresh) {
-      this.#hot.answered(toRumorKey(id), false);
+      this.#hotRumors.answered(toRumorKey(id), false);
       const rumor = this.#store.get(toRumorKey(id));
       if (rumor === undefined || !this.#packer.isLarge(rumor)) {
         this.#unconfirmed.confirm(toRumorKey(id), this.#now);
@@ -430,17 +439,17 @@ export class GossipNode {
       if (isByRumor) this.#arrivals.recordDuplicate(rumor, this.#now);
       return false;
     }
-    this.#wanted.received(toRumorKey(rumor));
-    this.#keep(rumor);
+    this.#requestedRumors.received(toRumorKey(rumor));
+    this.#storeAndDeliver(rumor);
     this.#hopsSum += rumor.hops;
     this.#maxHops = Math.max(this.#maxHops, rumor.hops);
     this.#arrivals.recordFirst(rumor, isByRumor, this.#now);
     return isNew;
   }
 
-  #keep(rumor: Rumor): void {
-    this.#heard++;
-    for (const dropped of this.#store.add(rumor)) this.#hot.forget(dropped);
+  #storeAndDeliver(rumor: Rumor): void {
+    this.#seenCount++;
+    for (const evictedKey of this.#store.add(rumor)) this.#hotRumors.forget(evictedKey);
     this.#outbox.heard(rumor);
   }
 
@@ -450,7 +459,7 @@ export class GossipNode {
   }
 
   /** Requests missing receipts. */
-  #inquire(): void {
+  #requestMissingReceipts(): void {
     const { run } = this.#options;
     for (const [name, seqs] of this.#tracker.takeInquiries(this.#now)) {
       this.#sendIfUp(name, { type: "inquiry", run, seqs });
@@ -469,7 +478,7 @@ export class GossipNode {
     if (address !== undefined) this.#send(address, this.#antiEntropy.openingDigest());
   }
 
-  #supplyTo(address: string, body: GossipBody): void {
+  #sendExchangeMessage(address: string, body: GossipBody): void {
     if (body.type !== "supply") return this.#send(address, body);
     const rumors = body.rumors.map((rumor) => ({ ...rumor, hops: rumor.hops + 1 }));
     this.#send(address, { ...body, rumors });
@@ -477,12 +486,12 @@ export class GossipNode {
 
   // --- helpers
 
-  #peer(name: NodeName, isUp: boolean, address: string): void {
+  #peerChanged(name: NodeName, isUp: boolean, address: string): void {
     if (isUp) this.#antiEntropy.peerUp(address, this.#now);
     this.#outbox.peer(name, isUp, address);
   }
 
-  #othersUp(): NodeName[] {
+  #livePeerNames(): NodeName[] {
     const { name: self } = this.#options;
     return this.members.map(({ name }) => name).filter((name) =>
       name !== self && this.#membership.isUp(name)
@@ -498,4 +507,36 @@ export class GossipNode {
 
 function toRumorId({ origin, run, seq }: RumorId): RumorId {
   return { origin, run, seq };
+}
+
+/** The minimum time between pulls of one node; longer than a round trip. */
+const MIN_PULL_INTERVAL_MS: Millis = 1000;
+
+/**
+ * The maximum number of nodes that `PullLimiter` remembers. Beyond it, no pulls are sent for a
+ * while.
+ */
+const MAX_PULLED_NODES = 1000;
+
+/**
+ * Rate-limits the pulls that a node in `push` mode sends in reply to a pull.
+ *
+ * Nodes in that mode never pull on their own. But a node that was restarted in another mode may get
+ * the reply to its earlier process's pull, and two such nodes would then pull each other forever.
+ */
+export class PullLimiter {
+  /** When each address was last pulled, oldest first. */
+  readonly #pulledAt = new Map<string, Millis>();
+
+  /** Returns whether this node may be pulled now, and if so records the pull. */
+  tryPull(address: string, now: Millis): boolean {
+    for (const [pulledAddress, at] of this.#pulledAt) {
+      if (now - at < MIN_PULL_INTERVAL_MS) break;
+      this.#pulledAt.delete(pulledAddress);
+    }
+    if (this.#pulledAt.has(address) || this.#pulledAt.size >= MAX_PULLED_NODES) return false;
+    GOSSIP_COVERAGE_POINTS.pulled.hit();
+    this.#pulledAt.set(address, now);
+    return true;
+  }
 }

@@ -73,9 +73,9 @@ export interface NodeLimits {
   readonly maxTold?: number;
   /** See `MAX_HOT_MS` in `hot_rumors.ts`. */
   readonly hotMaxMs?: Millis;
-  /** See `SUPPLY_RUMORS` in `anti_entropy.ts`. */
+  /** See `MAX_SUPPLY_RUMORS` in `anti_entropy.ts`. */
   readonly maxSupplied?: number;
-  /** See `RETRY_MS` in `lost_members.ts`. */
+  /** See `RETRY_MS` in `dead_member_retries.ts`. */
   readonly retryMs?: Millis;
   /** See `MAX_SYNC_MS` in `membership.ts`. */
   readonly exchangeMaxMs?: Millis;
@@ -85,7 +85,10 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
   readonly name: NodeName;
   /** Where other nodes reach this one: `HOST:PORT`. */
   readonly address: string;
-  /** A number that no earlier process of the node has used. It is part of its rumors' IDs. */
+  /**
+   * Identifies this process of the node; no earlier process has used the number. It is part of its
+   * rumors' IDs.
+   */
   readonly run: number;
   /** Higher than in earlier processes of the node, such as the time of day in milliseconds. */
   readonly incarnation: number;
@@ -97,7 +100,7 @@ export interface GossipOptions extends MongeringOptions, MembershipOptions, Node
   readonly antiEntropyMs: Millis | null;
   /**
    * Whether other nodes send receipts for this node's rumors. Each is one small message, and the
-   * measures depend on them.
+   * spread statistics depend on them.
    */
   readonly wantsReceipts: boolean;
   /** How many bytes of rumors to keep for other nodes. The oldest are evicted first. */

@@ -15,54 +15,54 @@ import type { RumorKey } from "./rumor_store.ts";
 const ACKS_NEEDED = 5;
 
 /** The maximum number of rounds of announcements. */
-const ROUNDS = 4;
+const MAX_ROUNDS = 4;
 
 /** Announces one node's departure. */
 export class GracefulLeave {
   readonly #table: MemberTable;
   readonly #intervalMs: Millis;
-  readonly #needed: number;
-  readonly #acked = new Set<NodeName>();
-  #roundsLeft = ROUNDS;
-  #at: Millis;
+  readonly #acksNeeded: number;
+  readonly #ackedMembers = new Set<NodeName>();
+  #roundsLeft = MAX_ROUNDS;
+  #nextRoundAt: Millis;
 
   constructor(table: MemberTable, intervalMs: Millis, now: Millis) {
     this.#table = table;
     this.#intervalMs = intervalMs;
-    this.#needed = Math.min(ACKS_NEEDED, table.upCount);
-    this.#at = now;
+    this.#acksNeeded = Math.min(ACKS_NEEDED, table.upCount);
+    this.#nextRoundAt = now;
   }
 
   /** When the next round is due. */
   get deadline(): Millis {
-    return this.#at;
+    return this.#nextRoundAt;
   }
 
   /** Returns whether enough members have acknowledged, or the last round has timed out. */
   isDone(now: Millis): boolean {
-    const hasTimedOut = this.#roundsLeft === 0 && now >= this.#at;
+    const hasTimedOut = this.#roundsLeft === 0 && now >= this.#nextRoundAt;
     if (hasTimedOut) GOSSIP_COVERAGE_POINTS.leftUnacknowledged.hit();
-    return hasTimedOut || this.#acked.size >= this.#needed;
+    return hasTimedOut || this.#ackedMembers.size >= this.#acksNeeded;
   }
 
   /** Records a member's acknowledgement. */
   acknowledged(name: NodeName): void {
-    this.#acked.add(name);
+    this.#ackedMembers.add(name);
   }
 
   /** Returns the members to notify now. */
   take(now: Millis): MemberRecord[] {
-    if (now < this.#at || this.#roundsLeft === 0) return [];
+    if (now < this.#nextRoundAt || this.#roundsLeft === 0) return [];
     this.#roundsLeft--;
-    this.#at = now + this.#intervalMs;
-    const sampled = this.#table.sample(2 * ACKS_NEEDED);
-    return sampled.filter(({ name }) => !this.#acked.has(name)).slice(0, ACKS_NEEDED);
+    this.#nextRoundAt = now + this.#intervalMs;
+    const candidates = this.#table.sample(2 * ACKS_NEEDED);
+    return candidates.filter(({ name }) => !this.#ackedMembers.has(name)).slice(0, ACKS_NEEDED);
   }
 }
 
 /**
- * Unconfirmed rumors are repeated until no node has answered for this time, or longer if one of
- * them is large. They are sent at the interval below, in batches of limited size.
+ * A leaving node repeats its unconfirmed rumors until no node has answered for this time, or longer
+ * if one of them is large.
  */
 const FLUSH_TIMEOUT_MS: Millis = 2000;
 const REPEAT_INTERVAL_MS: Millis = 200;
@@ -83,7 +83,7 @@ export class UnconfirmedRumors {
   /** In order of creation. */
   readonly #unconfirmed = new Set<RumorKey>();
   /** The large ones, which are only sent on request. */
-  readonly #large = new Set<RumorKey>();
+  readonly #largeKeys = new Set<RumorKey>();
   #timeoutAt: Millis = Infinity;
   #repeatAt: Millis = Infinity;
 
@@ -110,7 +110,7 @@ export class UnconfirmedRumors {
    */
   add(key: RumorKey, isLarge: boolean): void {
     this.#unconfirmed.add(key);
-    if (isLarge) this.#large.add(key);
+    if (isLarge) this.#largeKeys.add(key);
     if (this.#unconfirmed.size > MAX_UNCONFIRMED) {
       this.#forget(this.#unconfirmed.keys().next().value!);
     }
@@ -139,10 +139,10 @@ export class UnconfirmedRumors {
    */
   due(now: Millis, isAlone: boolean): "repeat" | "leave" | "nothing" {
     if (this.#timeoutAt === Infinity) return "nothing";
-    if (this.#unconfirmed.size === 0 || isAlone) return this.#end();
+    if (this.#unconfirmed.size === 0 || isAlone) return this.#finishFlush();
     if (now >= this.#timeoutAt) {
       GOSSIP_COVERAGE_POINTS.leftUnconfirmed.hit();
-      return this.#end();
+      return this.#finishFlush();
     }
     if (now < this.#repeatAt) return "nothing";
     this.#repeatAt = now + REPEAT_INTERVAL_MS;
@@ -151,15 +151,15 @@ export class UnconfirmedRumors {
 
   /** A node that has requested a large rumor stays silent until its request times out. */
   get #timeoutMs(): Millis {
-    return this.#large.size === 0 ? FLUSH_TIMEOUT_MS : REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS;
+    return this.#largeKeys.size === 0 ? FLUSH_TIMEOUT_MS : REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS;
   }
 
   #forget(key: RumorKey): boolean {
-    this.#large.delete(key);
+    this.#largeKeys.delete(key);
     return this.#unconfirmed.delete(key);
   }
 
-  #end(): "leave" {
+  #finishFlush(): "leave" {
     this.#timeoutAt = Infinity;
     this.#repeatAt = Infinity;
     return "leave";

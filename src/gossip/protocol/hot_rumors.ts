@@ -11,7 +11,7 @@ import { RumorMongering } from "./rumor_mongering.ts";
 import type { RumorKey } from "./rumor_store.ts";
 
 /** The minimum time between pushes of new rumors. Rumors that arrive within it are batched. */
-const BATCH_MS: Millis = 10;
+const BATCH_DELAY_MS: Millis = 10;
 
 /** The maximum time for which a rumor stays hot, in case the feedback is lost. */
 const MAX_HOT_MS: Millis = 60_000;
@@ -32,32 +32,29 @@ export class HotRumors {
   readonly #options: HotRumorsOptions;
   readonly #rules: GossipRules;
   readonly #mongering: RumorMongering<RumorKey>;
-  readonly #onSettled: () => void;
+  readonly #onAllCooled: () => void;
   readonly #maxBatch: number;
   readonly #maxHotMs: Millis;
-  /** When each rumor cools at the latest. */
-  readonly #until = new Map<RumorKey, Millis>();
+  /** The time at which each rumor cools, at the latest. */
+  readonly #expiresAt = new Map<RumorKey, Millis>();
   /** The rumors that have arrived and haven't been pushed yet. */
-  #fresh: RumorKey[] = [];
-  #freshAt: Millis = Infinity;
-  #pushedFreshAt: Millis = -Infinity;
+  #unpushed: RumorKey[] = [];
+  #pushAt: Millis = Infinity;
+  #lastPushAt: Millis = -Infinity;
   #roundAt: Millis;
 
-  /**
-   * @param firstRoundAt The time of the first round, in the modes that pull.
-   * @param onSettled Called when the last hot rumor has cooled.
-   */
+  /** @param firstRoundAt The time of the first round, in the modes that pull. */
   constructor(
     options: HotRumorsOptions,
     rules: GossipRules,
     random: Random,
     firstRoundAt: Millis,
-    onSettled: () => void,
+    onAllCooled: () => void,
   ) {
     this.#options = options;
     this.#rules = rules;
     this.#mongering = new RumorMongering<RumorKey>(options, random, rules);
-    this.#onSettled = onSettled;
+    this.#onAllCooled = onAllCooled;
     this.#maxBatch = options.maxTold ?? MAX_BATCH;
     this.#maxHotMs = options.hotMaxMs ?? MAX_HOT_MS;
     this.#roundAt = this.pulls ? firstRoundAt : Infinity;
@@ -72,12 +69,12 @@ export class HotRumors {
   }
 
   get count(): number {
-    return this.#until.size;
+    return this.#expiresAt.size;
   }
 
   /** When the next push or round is due; Infinity if never. */
   get deadline(): Millis {
-    return Math.min(this.#freshAt, this.#roundAt);
+    return Math.min(this.#pushAt, this.#roundAt);
   }
 
   /** The rumors to send to a partner now, in order of arrival. */
@@ -88,24 +85,24 @@ export class HotRumors {
   /** Makes a new rumor hot. */
   learn(key: RumorKey, now: Millis): void {
     this.#mongering.learn(key);
-    this.#until.set(key, this.#rules.losesInterest ? now + this.#maxHotMs : Infinity);
+    this.#expiresAt.set(key, this.#rules.losesInterest ? now + this.#maxHotMs : Infinity);
     if (!this.pushes) return;
-    this.#fresh.push(key);
-    this.#freshAt = Math.min(this.#freshAt, Math.max(now, this.#pushedFreshAt + BATCH_MS));
+    this.#unpushed.push(key);
+    this.#pushAt = Math.min(this.#pushAt, Math.max(now, this.#lastPushAt + BATCH_DELAY_MS));
     this.#roundAt = Math.min(this.#roundAt, now + this.#options.intervalMs);
   }
 
   /** Returns and clears the rumors that haven't been pushed yet. */
   takeFresh(now: Millis): readonly RumorKey[] {
-    const fresh = this.#fresh.filter((key) => this.#mongering.isHot(key));
-    this.#fresh = [];
-    this.#freshAt = Infinity;
-    this.#pushedFreshAt = now;
+    const fresh = this.#unpushed.filter((key) => this.#mongering.isHot(key));
+    this.#unpushed = [];
+    this.#pushAt = Infinity;
+    this.#lastPushAt = now;
     return fresh.slice(-this.#maxBatch);
   }
 
   isFreshDue(now: Millis): boolean {
-    return now >= this.#freshAt;
+    return now >= this.#pushAt;
   }
 
   isRoundDue(now: Millis): boolean {
@@ -114,8 +111,8 @@ export class HotRumors {
 
   /** Starts a round by cooling the rumors that have been hot for too long. */
   startRound(now: Millis): void {
-    for (const [key, until] of this.#until) {
-      if (now < until) continue;
+    for (const [key, expiresAt] of this.#expiresAt) {
+      if (now < expiresAt) continue;
       GOSSIP_COVERAGE_POINTS.hotTooLong.hit();
       this.forget(key);
     }
@@ -146,7 +143,7 @@ export class HotRumors {
   }
 
   #coolIfDone(key: RumorKey): void {
-    if (this.#mongering.isHot(key) || !this.#until.delete(key)) return;
-    if (this.#mongering.isIdle) this.#onSettled();
+    if (this.#mongering.isHot(key) || !this.#expiresAt.delete(key)) return;
+    if (this.#mongering.isIdle) this.#onAllCooled();
   }
 }

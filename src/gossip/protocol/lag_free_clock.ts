@@ -14,54 +14,57 @@ const MICROSECOND: Millis = 0.001;
 /** Converts the host's time to time without this process's lag. */
 export class LagFreeClock {
   readonly #toleranceMs: Millis;
-  readonly #readMs: Millis;
+  readonly #catchUpMs: Millis;
   #lagMs: Millis = 0;
-  #calledAt: Millis;
+  #lastCallAt: Millis;
   #expectedAt: Millis = Infinity;
-  #readUntil: Millis = -Infinity;
+  #catchUpUntil: Millis = -Infinity;
 
   /**
    * @param toleranceMs Delays up to this don't count as lag.
    * @param readMs How long a process reads pending messages after a lag, before it acts on
    * timeouts.
    */
-  constructor(toleranceMs: Millis, readMs: Millis, now: Millis) {
+  constructor(toleranceMs: Millis, catchUpMs: Millis, now: Millis) {
     this.#toleranceMs = toleranceMs;
-    this.#readMs = readMs;
-    this.#calledAt = now;
+    this.#catchUpMs = catchUpMs;
+    this.#lastCallAt = now;
   }
 
   /**
-   * Returns the lag-free time for the host's time `now`, which must never decrease. Each call
-   * counts as a call from the host.
+   * Returns the lag-free time for the host's time `now`, which must never decrease. Also records
+   * that the host called at `now`, which is how lag is measured.
    */
   at(now: Millis): Millis {
-    const lagMs = now - Math.max(this.#expectedAt, this.#calledAt);
-    this.#calledAt = now;
+    const lagMs = now - Math.max(this.#expectedAt, this.#lastCallAt);
+    this.#lastCallAt = now;
     if (lagMs > this.#toleranceMs) {
       GOSSIP_COVERAGE_POINTS.late.hit();
       this.#lagMs += lagMs;
-      // Don't extend the reading period after another lag, or the process might only ever read.
-      if (this.#expectedAt !== this.#readUntil) this.#readUntil = now + this.#readMs;
+      // Don't extend the catch-up period after another lag, or timeouts might never be handled.
+      if (this.#expectedAt !== this.#catchUpUntil) this.#catchUpUntil = now + this.#catchUpMs;
     }
     return now - this.#lagMs;
   }
 
   /** Returns whether the process is still reading pending messages after a lag. */
   isReading(now: Millis): boolean {
-    return now < this.#readUntil;
+    return now < this.#catchUpUntil;
   }
 
-  /** Returns the host time at which to call for something that is due at this lag-free time. */
+  /** Converts a lag-free deadline to the host's time. */
   toHostTime(lagFreeAt: Millis): Millis {
-    const at = lagFreeAt + this.#lagMs;
+    const toLagFreeTime = lagFreeAt + this.#lagMs;
     // Rounding must not make this too early, or the host would be asked to call again immediately.
-    const isRoundedDown = at - this.#lagMs < lagFreeAt;
-    return Math.max(isRoundedDown ? at + MICROSECOND : at, this.#readUntil);
+    const isRoundedDown = toLagFreeTime - this.#lagMs < lagFreeAt;
+    return Math.max(
+      isRoundedDown ? toLagFreeTime + MICROSECOND : toLagFreeTime,
+      this.#catchUpUntil,
+    );
   }
 
   /** Records when the host is expected to call next, on its own clock. */
-  expect(at: Millis): void {
-    this.#expectedAt = at;
+  expect(toLagFreeTime: Millis): void {
+    this.#expectedAt = toLagFreeTime;
   }
 }

@@ -13,12 +13,12 @@ import type { MemberRecord, NodeName } from "./messages.ts";
 const RETRY_BATCH = 3;
 const RETRY_MS: Millis = 3000;
 
-/** Earlier than any time. */
+/** The retry time of a member that has never been retried; sorts first. */
 const NEVER: Millis = -1;
 
-/** The same limits for members that other nodes consider alive. */
+/** The batch size and interval for dead members that other nodes consider alive. */
 const DISPUTED_BATCH = 3;
-const DISPUTED_MS: Millis = 200;
+const DISPUTED_RETRY_MS: Millis = 200;
 
 export class LostMembers {
   readonly #table: MemberTable;
@@ -29,7 +29,7 @@ export class LostMembers {
   /** When each dead member was last tried. */
   #triedAt: ReadonlyMap<NodeName, Millis> = new Map();
   #retryAt: Millis;
-  #disputedAt: Millis = Infinity;
+  #disputedRetryAt: Millis = Infinity;
 
   /** @param retryMs The mean time between retries. */
   constructor(table: MemberTable, random: Random, now: Millis, retryMs = RETRY_MS) {
@@ -39,27 +39,30 @@ export class LostMembers {
     this.#retryAt = now + this.#jitteredRetryMs();
   }
 
-  /** When `take` must be called next. */
+  /** When `takeDue` must be called next. */
   get deadline(): Millis {
-    return Math.min(this.#retryAt, this.#disputedAt);
+    return Math.min(this.#retryAt, this.#disputedRetryAt);
   }
 
   /** Schedules an early retry of a dead member that another node considers alive. */
   dispute(name: NodeName, now: Millis): void {
     GOSSIP_COVERAGE_POINTS.disputed.hit();
     this.#disputed.add(name);
-    this.#disputedAt = Math.min(this.#disputedAt, now + this.#random.float() * DISPUTED_MS);
+    this.#disputedRetryAt = Math.min(
+      this.#disputedRetryAt,
+      now + this.#random.float() * DISPUTED_RETRY_MS,
+    );
   }
 
   /** Returns the members to retry now. */
   take(now: Millis): MemberRecord[] {
-    const due: MemberRecord[] = [];
-    if (now >= this.#disputedAt) due.push(...this.#takeDisputed(now));
+    const dueMembers: MemberRecord[] = [];
+    if (now >= this.#disputedRetryAt) dueMembers.push(...this.#takeDisputed(now));
     if (now >= this.#retryAt) {
       this.#retryAt = now + this.#jitteredRetryMs();
-      due.push(...this.#takeLongestUntried(now));
+      dueMembers.push(...this.#takeLongestUntried(now));
     }
-    return due;
+    return dueMembers;
   }
 
   /**
@@ -69,24 +72,24 @@ export class LostMembers {
   #takeLongestUntried(now: Millis): MemberRecord[] {
     const { dead } = this.#table;
     const triedAt = new Map(dead.map(({ name }) => [name, this.#triedAt.get(name) ?? NEVER]));
-    const due = dead.toReversed()
+    const dueMembers = dead.toReversed()
       .sort((a, b) => triedAt.get(a.name)! - triedAt.get(b.name)!)
       .slice(0, RETRY_BATCH);
-    for (const { name } of due) triedAt.set(name, now);
+    for (const { name } of dueMembers) triedAt.set(name, now);
     this.#triedAt = triedAt;
-    return due;
+    return dueMembers;
   }
 
   #takeDisputed(now: Millis): MemberRecord[] {
-    const due: MemberRecord[] = [];
+    const dueMembers: MemberRecord[] = [];
     for (const name of this.#disputed) {
-      if (due.length >= DISPUTED_BATCH) break;
+      if (dueMembers.length >= DISPUTED_BATCH) break;
       this.#disputed.delete(name);
       const record = this.#table.get(name);
-      if (record?.state === "dead") due.push(record);
+      if (record?.state === "dead") dueMembers.push(record);
     }
-    this.#disputedAt = this.#disputed.size === 0 ? Infinity : now + DISPUTED_MS;
-    return due;
+    this.#disputedRetryAt = this.#disputed.size === 0 ? Infinity : now + DISPUTED_RETRY_MS;
+    return dueMembers;
   }
 
   #jitteredRetryMs(): Millis {

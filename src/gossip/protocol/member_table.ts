@@ -15,9 +15,14 @@ import { MAX_MEMBERS, type MemberRecord, type MemberState, type NodeName } from 
 export type MemberChange = "nothing" | "up" | "down" | "changed";
 
 /** At equal incarnations, a higher rank overrides a lower one. */
-const RANK: Readonly<Record<MemberState, number>> = { alive: 0, suspect: 1, dead: 2, left: 3 };
+const STATE_RANK: Readonly<Record<MemberState, number>> = {
+  alive: 0,
+  suspect: 1,
+  dead: 2,
+  left: 3,
+};
 
-/** A member, and its index among the members that are up; -1 if it is down. */
+/** A member, and its index among the members that are up (-1 if it is down). */
 interface Entry {
   record: MemberRecord;
   index: number;
@@ -29,25 +34,24 @@ export function isUpState(state: MemberState): boolean {
 }
 
 /**
- * Returns whether `record` overrides `known` (SWIM, section 4.2). If two processes share a name and
- * an incarnation, the address breaks the tie, so that all nodes agree.
+ * Returns whether `record` overrides `current` (SWIM, section 4.2). If two processes share a name
+ * and an incarnation, the address breaks the tie, so that all nodes agree.
  */
-export function isNewer(record: MemberRecord, known: MemberRecord): boolean {
-  if (record.incarnation !== known.incarnation) return record.incarnation > known.incarnation;
-  if (record.state !== known.state) return RANK[record.state] > RANK[known.state];
-  return record.address > known.address;
+export function isNewer(record: MemberRecord, current: MemberRecord): boolean {
+  if (record.incarnation !== current.incarnation) return record.incarnation > current.incarnation;
+  if (record.state !== current.state) return STATE_RANK[record.state] > STATE_RANK[current.state];
+  return record.address > current.address;
 }
 
 export class MemberTable {
   readonly #random: Random;
   readonly #capacity: number;
   readonly #entries = new Map<NodeName, Entry>();
-  /** The members that are up, in any order. Invariant: `#up[entry.index] === entry`. */
+  /** The members that are up, in any order. Invariant: `#up[entry.upIndex] === entry`. */
   readonly #up: Entry[] = [];
   /** The members that are dead or have left, in the order in which they went down. */
   readonly #down = new Map<NodeName, Entry>();
 
-  /** @param capacity The maximum number of members. */
   constructor(random: Random, capacity: number = MAX_MEMBERS - 1) {
     this.#random = random;
     this.#capacity = capacity;
@@ -94,18 +98,14 @@ export class MemberTable {
     return isUp ? "up" : "down";
   }
 
-  /**
-   * Returns up to `count` distinct members that are up, chosen uniformly at random.
-   *
-   * @param except A member to exclude.
-   */
-  sample(count: number, except?: NodeName): MemberRecord[] {
+  /** Returns up to `count` distinct members that are up, chosen uniformly at random. */
+  sample(count: number, excludedName?: NodeName): MemberRecord[] {
     const sampled: MemberRecord[] = [];
-    // A partial Fisher-Yates shuffle, which is uniform whatever order the last one left.
+    // A partial Fisher-Yates shuffle, which is uniform for any initial order.
     for (let i = 0; i < this.#up.length && sampled.length < count; i++) {
       this.#swap(i, i + this.#random.below(this.#up.length - i));
       const { record } = this.#up[i]!;
-      if (record.name !== except) sampled.push(record);
+      if (record.name !== excludedName) sampled.push(record);
     }
     return sampled;
   }

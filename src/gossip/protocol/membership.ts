@@ -10,7 +10,7 @@
  *   that was cut off.
  * - Only a node itself can refute a suspicion, with a higher incarnation (`own_record.ts`). So a
  *   suspect or dead node that sends a message is sent its own record in reply.
- * - Dead members are retried (`lost_members.ts`), and a periodic state sync fetches a random
+ * - Dead members are retried (`dead_member_retries.ts`), and a periodic state sync fetches a random
  *   member's whole list. This heals partitions and recovers lost updates.
  *
  * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
@@ -50,10 +50,10 @@ const PUSHES_PER_INTERVAL = 5;
 /**
  * The minimum lifetime of an update, in probe intervals. Every node sends a probe in each interval.
  */
-const UPDATE_INTERVALS = 3;
+const UPDATE_LIFETIME_IN_INTERVALS = 3;
 
 /** A process that claims our name must answer within this many probe intervals. */
-const CLAIMANT_INTERVALS = 3;
+const CLAIMANT_TIMEOUT_IN_INTERVALS = 3;
 
 /** How many join requests are sent to a contact that the user didn't name. */
 const SYNC_ATTEMPTS = 4;
@@ -78,27 +78,27 @@ export class Membership {
   readonly #outbox: MembershipOutbox;
   readonly #random: Random;
   readonly #clock: LagFreeClock;
-  readonly #own: OwnRecord;
+  readonly #ownRecord: OwnRecord;
   readonly #table: MemberTable;
   readonly #updates: UpdateQueue;
   readonly #detector: FailureDetector;
   readonly #contacts = new Contacts();
-  readonly #lost: LostMembers;
-  readonly #pushMs: Millis;
-  readonly #remindMs: Millis;
-  readonly #claimantMs: Millis;
+  readonly #deadRetries: LostMembers;
+  readonly #pushIntervalMs: Millis;
+  readonly #resendIntervalMs: Millis;
+  readonly #claimantTimeoutMs: Millis;
   readonly #probeTimeoutMs: Millis;
   /** Another process that reportedly has our name, if any. */
   #claimant: NameClaimant | null = null;
   /** When each node was last sent our record of it. Old entries are pruned. */
-  readonly #remindedAt = new Map<NodeName, Millis>();
+  readonly #correctedAt = new Map<NodeName, Millis>();
   /** When to push fresh updates; Infinity if no update is urgent. */
   #pushAt: Millis = Infinity;
   #syncAt: Millis;
   readonly #syncBackoff: Backoff;
   #gracefulLeave: GracefulLeave | null = null;
   /** Lag-free time of the latest call. */
-  #time: Millis;
+  #lagFreeNow: Millis;
   /** Whether the node has left or lost a name conflict, and so sends nothing more. */
   #isStopped = false;
 
@@ -115,10 +115,13 @@ export class Membership {
     this.#outbox = outbox;
     this.#random = random;
     this.#clock = new LagFreeClock(probeTimeoutMs / 5, probeTimeoutMs / 5, now);
-    this.#time = now;
-    this.#own = new OwnRecord(options);
+    this.#lagFreeNow = now;
+    this.#ownRecord = new OwnRecord(options);
     this.#table = new MemberTable(random, options.maxOthers);
-    this.#updates = new UpdateQueue(UPDATE_INTERVALS * probeIntervalMs, options.maxNews);
+    this.#updates = new UpdateQueue(
+      UPDATE_LIFETIME_IN_INTERVALS * probeIntervalMs,
+      options.maxNews,
+    );
     this.#detector = new FailureDetector(
       options,
       this.#table,
@@ -126,16 +129,16 @@ export class Membership {
         send: (address, body) => outbox.send(address, body),
         check: (address) => outbox.check(address),
         attach: (record) => this.#updates.addNext(record),
-        accuse: (record, time) => this.#learn(record, time),
+        accuse: (record, time) => this.#applyRecord(record, time),
       },
       random,
       now,
     );
-    this.#lost = new LostMembers(this.#table, random, now, options.retryMs);
+    this.#deadRetries = new LostMembers(this.#table, random, now, options.retryMs);
     this.#syncBackoff = new Backoff(MIN_SYNC_MS, options.exchangeMaxMs ?? MAX_SYNC_MS);
-    this.#pushMs = probeIntervalMs / PUSHES_PER_INTERVAL;
-    this.#remindMs = probeTimeoutMs / 2;
-    this.#claimantMs = CLAIMANT_INTERVALS * probeIntervalMs;
+    this.#pushIntervalMs = probeIntervalMs / PUSHES_PER_INTERVAL;
+    this.#resendIntervalMs = probeTimeoutMs / 2;
+    this.#claimantTimeoutMs = CLAIMANT_TIMEOUT_IN_INTERVALS * probeIntervalMs;
     this.#probeTimeoutMs = probeTimeoutMs;
     this.#syncAt = now + random.between(0.5, 1) * MIN_SYNC_MS;
     this.#clock.expect(this.deadline);
@@ -143,19 +146,19 @@ export class Membership {
 
   /** This node's own record. */
   get self(): MemberRecord {
-    return this.#own.record;
+    return this.#ownRecord.record;
   }
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#isStopped) return Infinity;
     if (this.#gracefulLeave !== null) return this.#clock.toHostTime(this.#gracefulLeave.deadline);
-    // Read after every message, so avoid allocating an array.
+    // This getter runs after every message, so avoid allocating an array.
     const claimantAt = this.#claimant?.deadline ?? Infinity;
-    const ownAt = Math.min(this.#pushAt, this.#syncAt, claimantAt);
+    const timersAt = Math.min(this.#pushAt, this.#syncAt, claimantAt);
     const { deadline: detectorAt } = this.#detector;
     return this.#clock.toHostTime(
-      Math.min(ownAt, detectorAt, this.#contacts.deadline, this.#lost.deadline),
+      Math.min(timersAt, detectorAt, this.#contacts.deadline, this.#deadRetries.deadline),
     );
   }
 
@@ -166,7 +169,7 @@ export class Membership {
 
   /** All known members, including this node and the members that are down. */
   get members(): readonly MemberRecord[] {
-    return [this.#own.record, ...this.#table.records];
+    return [this.#ownRecord.record, ...this.#table.records];
   }
 
   find(name: NodeName): MemberRecord | undefined {
@@ -185,7 +188,7 @@ export class Membership {
 
   /** Returns the updates to piggyback on one message, and counts the transmission. */
   takeUpdates(): MemberRecord[] {
-    return this.#updates.take(this.#size, this.#time);
+    return this.#updates.take(this.#liveCount, this.#lagFreeNow);
   }
 
   // --- user actions
@@ -201,8 +204,8 @@ export class Membership {
   leave(now: Millis): void {
     this.#step(now, (time) => {
       if (this.#gracefulLeave !== null) return;
-      this.#own.leave();
-      this.#gracefulLeave = new GracefulLeave(this.#table, this.#remindMs, time);
+      this.#ownRecord.leave();
+      this.#gracefulLeave = new GracefulLeave(this.#table, this.#resendIntervalMs, time);
       this.#advanceLeave(time);
     });
   }
@@ -243,7 +246,7 @@ export class Membership {
       if (this.#gracefulLeave !== null) return this.#advanceLeave(time);
       this.#detector.tick(time);
       for (const contact of this.#contacts.take(time)) this.#sendJoin(contact);
-      for (const record of this.#lost.take(time)) this.#sendJoin(record);
+      for (const record of this.#deadRetries.take(time)) this.#sendJoin(record);
       if (this.#claimant !== null) this.#probeClaimant(this.#claimant, time);
       if (time >= this.#pushAt) this.#pushUpdates(time);
       if (time >= this.#syncAt) this.#sync(time);
@@ -253,14 +256,14 @@ export class Membership {
   // --- internals, in lag-free time
 
   /** The number of members that are up, including this node. */
-  get #size(): number {
+  get #liveCount(): number {
     return this.#table.upCount + 1;
   }
 
   #step(now: Millis, action: (time: Millis) => void): void {
     if (this.#isStopped) return;
-    this.#time = this.#clock.at(now);
-    action(this.#time);
+    this.#lagFreeNow = this.#clock.at(now);
+    action(this.#lagFreeNow);
     this.#clock.expect(this.deadline);
   }
 
@@ -297,8 +300,8 @@ export class Membership {
     const { name, state } = record;
     const isDeath = state === "dead" && this.#table.isUp(name) &&
       isNewer(record, this.#table.get(name)!);
-    if (!isDeath) return this.#learn(record, now, sender);
-    this.#learn({ ...record, state: "suspect" }, now, sender);
+    if (!isDeath) return this.#applyRecord(record, now, sender);
+    this.#applyRecord({ ...record, state: "suspect" }, now, sender);
     this.#detector.reportedDead(name, now);
   }
 
@@ -312,10 +315,15 @@ export class Membership {
     for (const record of members) {
       const { name, state } = record;
       // Perhaps only the sender was cut off from that member, so give it a chance to refute.
-      const isDoubtful = state === "dead" && this.#table.isUp(name);
-      this.#learn(isDoubtful ? { ...record, state: "suspect" } : record, now, from, !isJoiner);
+      const isUnconfirmedDeath = state === "dead" && this.#table.isUp(name);
+      this.#applyRecord(
+        isUnconfirmedDeath ? { ...record, state: "suspect" } : record,
+        now,
+        from,
+        !isJoiner,
+      );
       const isDisputed = isUpState(state) && this.#table.get(name)?.state === "dead";
-      if (isDisputed) this.#lost.dispute(name, now);
+      if (isDisputed) this.#deadRetries.dispute(name, now);
     }
     if (this.#table.upCount <= upCount) return;
     this.#syncBackoff.reset();
@@ -327,30 +335,35 @@ export class Membership {
     if (from.name === this.self.name) return this.#handleNameConflict(from, now);
     const wasKnown = this.#table.get(from.name) !== undefined;
     const wasUp = this.#table.isUp(from.name);
-    this.#learn(from, now);
-    const known = this.#table.get(from.name);
-    if (known === undefined) return; // The table is full.
-    const isThisProcess = known.incarnation === from.incarnation && known.address === from.address;
+    this.#applyRecord(from, now);
+    const storedRecord = this.#table.get(from.name);
+    if (storedRecord === undefined) return; // The table is full.
+    const isThisProcess = storedRecord.incarnation === from.incarnation &&
+      storedRecord.address === from.address;
     if (isThisProcess) this.#detector.heardFrom(from.name);
-    if (!isThisProcess || known.state !== from.state) return this.#remind(from, known, now);
+    if (!isThisProcess || storedRecord.state !== from.state) {
+      return this.#sendCorrection(from, storedRecord, now);
+    }
     // Sync with a node that was away, or with our first peer: it may know members that we don't.
     const needsSync = !wasUp && (wasKnown || this.#table.upCount === 1);
     if (needsSync && this.#table.isUp(from.name)) this.#requestSync(from, now);
   }
 
   /** Sends a node our record of it, so that it can refute the record. */
-  #remind(from: MemberRecord, known: MemberRecord, now: Millis): void {
-    const remindedAt = this.#remindedAt.get(from.name) ?? -Infinity;
+  #sendCorrection(from: MemberRecord, storedRecord: MemberRecord, now: Millis): void {
+    const correctedAt = this.#correctedAt.get(from.name) ?? -Infinity;
     // A node that has left is silent, but its earlier messages may still arrive.
-    const hasLeft = known.state === "left" && known.incarnation === from.incarnation;
-    if (now < remindedAt + this.#remindMs || hasLeft || this.#gracefulLeave !== null) return;
-    for (const [name, at] of this.#remindedAt) {
-      if (now < at + this.#remindMs) break;
-      this.#remindedAt.delete(name);
+    const hasLeft = storedRecord.state === "left" && storedRecord.incarnation === from.incarnation;
+    if (now < correctedAt + this.#resendIntervalMs || hasLeft || this.#gracefulLeave !== null) {
+      return;
     }
-    this.#remindedAt.delete(from.name);
-    this.#remindedAt.set(from.name, now);
-    this.#updates.addNext(known);
+    for (const [name, at] of this.#correctedAt) {
+      if (now < at + this.#resendIntervalMs) break;
+      this.#correctedAt.delete(name);
+    }
+    this.#correctedAt.delete(from.name);
+    this.#correctedAt.set(from.name, now);
+    this.#updates.addNext(storedRecord);
     this.#outbox.send(from.address, { type: "ping", target: from.name, probe: 0 });
   }
 
@@ -359,13 +372,18 @@ export class Membership {
    *
    * @param source The node that sent it; undefined for this node's own findings.
    */
-  #learn(record: MemberRecord, now: Millis, source?: MemberRecord, shouldSpread = true): void {
+  #applyRecord(
+    record: MemberRecord,
+    now: Millis,
+    source?: MemberRecord,
+    shouldDisseminate = true,
+  ): void {
     const { name, address, state } = record;
     if (this.#isStopped) return;
-    if (name === this.self.name) return this.#learnOfSelf(record, now, source);
+    if (name === this.self.name) return this.#applyOwnRecord(record, now, source);
     const change = this.#table.put(record);
     if (change === "nothing") return;
-    if (shouldSpread) this.#spread(record, now);
+    if (shouldDisseminate) this.#disseminate(record, now);
     this.#detector.changed(record, change, now);
     if (isUpState(state)) this.#contacts.seenAt(name, address);
     if (change === "down") this.#contacts.wentDown(name, now);
@@ -376,20 +394,20 @@ export class Membership {
 
   /** Handles a message from another process that has our name, or had it when sending. */
   #handleNameConflict(from: MemberRecord, now: Millis): void {
-    if (this.#own.reconcile(from) !== "displaced") return this.#learnOfSelf(from, now);
+    if (this.#ownRecord.reconcile(from) !== "displaced") return this.#applyOwnRecord(from, now);
     this.#isStopped = true;
     if (this.#gracefulLeave === null) this.#outbox.displaced(from.address);
     else this.#outbox.left();
   }
 
-  #learnOfSelf(reported: MemberRecord, now: Millis, source?: MemberRecord): void {
-    const verdict = this.#own.reconcile(reported);
-    if (verdict === "displaced") {
+  #applyOwnRecord(reported: MemberRecord, now: Millis, source?: MemberRecord): void {
+    const outcome = this.#ownRecord.reconcile(reported);
+    if (outcome === "displaced") {
       this.#challengeClaimant(reported, now);
-    } else if (verdict === "contested") {
-      this.#remind(reported, this.self, now);
-    } else if (verdict === "renewed") {
-      this.#spread(this.self, now);
+    } else if (outcome === "contested") {
+      this.#sendCorrection(reported, this.self, now);
+    } else if (outcome === "renewed") {
+      this.#disseminate(this.self, now);
       // While considered dead, this node missed the others' updates.
       if (reported.state === "dead" && source !== undefined) this.#requestSync(source, now);
     }
@@ -397,9 +415,16 @@ export class Membership {
 
   /** Starts probing a process that reportedly has a better claim to our name. */
   #challengeClaimant(reported: MemberRecord, now: Millis): void {
-    const known = this.#claimant?.record;
-    if (known?.address === reported.address && known.incarnation >= reported.incarnation) return;
-    this.#claimant = new NameClaimant(reported, this.#remindMs, this.#claimantMs, now);
+    const storedRecord = this.#claimant?.record;
+    if (
+      storedRecord?.address === reported.address && storedRecord.incarnation >= reported.incarnation
+    ) return;
+    this.#claimant = new NameClaimant(
+      reported,
+      this.#resendIntervalMs,
+      this.#claimantTimeoutMs,
+      now,
+    );
   }
 
   #probeClaimant(claimant: NameClaimant, now: Millis): void {
@@ -413,15 +438,15 @@ export class Membership {
   /** Takes our name back from a claimant that doesn't answer. */
   #reclaimName({ record }: NameClaimant, now: Millis): void {
     this.#claimant = null;
-    if (this.#own.reconcile(record) === "displaced" && this.#own.supersede(record)) {
+    if (this.#ownRecord.reconcile(record) === "displaced" && this.#ownRecord.supersede(record)) {
       GOSSIP_COVERAGE_POINTS.nameReclaimed.hit();
-      this.#spread(this.self, now);
+      this.#disseminate(this.self, now);
     }
   }
 
-  #spread(record: MemberRecord, now: Millis): void {
+  #disseminate(record: MemberRecord, now: Millis): void {
     this.#updates.add(record, now);
-    if (this.#pushAt === Infinity) this.#pushAt = now + this.#random.float() * this.#pushMs;
+    if (this.#pushAt === Infinity) this.#pushAt = now + this.#random.float() * this.#pushIntervalMs;
   }
 
   /** Pushes fresh updates to a few members, whose acks carry their own updates. */
@@ -429,8 +454,8 @@ export class Membership {
     for (const { name, address } of this.#table.sample(PUSH_FANOUT)) {
       this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
     }
-    const isMore = this.#table.upCount > 0 && this.#updates.isUrgent(this.#size);
-    this.#pushAt = isMore ? now + this.#pushMs : Infinity;
+    const hasUrgentUpdates = this.#table.upCount > 0 && this.#updates.isUrgent(this.#liveCount);
+    this.#pushAt = hasUrgentUpdates ? now + this.#pushIntervalMs : Infinity;
   }
 
   /** Requests a random member's full list. This may be the only way to recover a lost update. */
@@ -448,12 +473,14 @@ export class Membership {
   }
 
   #sendJoin({ name, address }: Contact): void {
-    const known = this.#table.get(name);
-    if (known?.state === "dead" || known?.state === "left") this.#updates.addNext(known);
+    const storedRecord = this.#table.get(name);
+    if (storedRecord?.state === "dead" || storedRecord?.state === "left") {
+      this.#updates.addNext(storedRecord);
+    }
     this.#outbox.send(address, { type: "join" });
   }
 
-  /** One such request at a time is enough, since the answer is the full list. */
+  /** Requests a member's full list. One request at a time is enough. */
   #requestSync(contact: Contact, now: Millis): void {
     if (this.#contacts.hasLimitedRequest || this.#gracefulLeave !== null) return;
     this.#contacts.add(contact, SYNC_ATTEMPTS, now);

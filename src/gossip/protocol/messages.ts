@@ -124,7 +124,7 @@ export interface DigestEntry {
 export interface Digest {
   readonly type: "digest";
   readonly entries: readonly DigestEntry[];
-  /** Whether the receiver may answer with its own digest. */
+  /** Whether this digest opens an exchange, so that the receiver may answer with its own. */
   readonly isQuestion: boolean;
 }
 
@@ -147,9 +147,9 @@ export interface Ping {
 }
 
 /**
- * A special `probe` of a ping request: the target's TCP port has refused the sender, so the
- * receiver should try it too. It also shows that the sender understands `nack`. Ordinary probes
- * never reach this number.
+ * A special `probe` value in a ping request: the target's TCP port has refused the sender, so the
+ * receiver should try the port too. The value also shows that the sender understands `nack`.
+ * Ordinary probe numbers never get this high.
  */
 export const REFUSAL_PROBE = Number.MAX_SAFE_INTEGER;
 

@@ -31,8 +31,8 @@ export class OwnRecord {
 
   /** Checks a reported record of our name, and refutes it if necessary (SWIM, section 4.2). */
   reconcile(reported: MemberRecord): Reconciliation {
-    const isOurs = reported.address === this.#record.address;
-    if (!isOurs && isUpState(reported.state)) {
+    const hasOurAddress = reported.address === this.#record.address;
+    if (!hasOurAddress && isUpState(reported.state)) {
       return isNewer({ ...reported, state: this.#record.state }, this.#record)
         ? "displaced"
         : "contested";
@@ -82,7 +82,6 @@ export class NameClaimant {
     return Math.min(this.#probeAt, this.#timeoutAt);
   }
 
-  /** Returns whether the timeout has expired. */
   isSilent(now: Millis): boolean {
     return now >= this.#timeoutAt;
   }

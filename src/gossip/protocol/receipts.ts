@@ -17,7 +17,7 @@ export interface RumorMeasure {
   /** How many of them have it. */
   readonly reached: number;
   /**
-   * How many got it only by anti-entropy, or not yet. As a share of `others`, this is the residue.
+   * How many got it only by anti-entropy, or not yet. As a share of the peers, this is the residue.
    */
   readonly missed: number;
   /**
@@ -40,14 +40,14 @@ export interface GossipCounts {
   messagesSent: number;
 }
 
-interface Tracked {
+interface TrackedRumor {
   readonly createdAt: Millis;
   readonly others: ReadonlySet<NodeName>;
   readonly byRumor: Set<NodeName>;
   readonly bySupply: Set<NodeName>;
   lastMs: Millis | null;
   lastHops: number;
-  /** When to ask for missing receipts next, and how often that has been done. */
+  /** When to ask for missing receipts next. */
   askAt: Millis;
   asked: number;
 }
@@ -56,7 +56,7 @@ interface Tracked {
  * Missing receipts are requested after this time, then with exponential backoff, at most
  * `MAX_INQUIRIES` times.
  */
-const FIRST_INQUIRY_MS: Millis = 1000;
+const FIRST_INQUIRY_DELAY_MS: Millis = 1000;
 const MAX_INQUIRIES = 8;
 
 /** How many of its latest rumors a node tracks. */
@@ -65,7 +65,7 @@ const MAX_TRACKED = 100;
 /** Tracks the receipts for a node's own rumors. */
 export class RumorTracker {
   /** By sequence number, oldest first. */
-  readonly #tracked = new Map<number, Tracked>();
+  readonly #tracked = new Map<number, TrackedRumor>();
   #deadline: Millis = Infinity;
 
   /** When an inquiry may be due next; Infinity if never. */
@@ -73,19 +73,19 @@ export class RumorTracker {
     return this.#deadline;
   }
 
-  /** Starts tracking a rumor. `others` are the nodes that are up. */
-  track(seq: number, others: Iterable<NodeName>, now: Millis): void {
+  /** Starts tracking a rumor. `peers` are the other nodes that are up. */
+  track(seq: number, peers: Iterable<NodeName>, now: Millis): void {
     this.#tracked.set(seq, {
       createdAt: now,
-      others: new Set(others),
+      others: new Set(peers),
       byRumor: new Set(),
       bySupply: new Set(),
       lastMs: null,
       lastHops: 0,
-      askAt: now + FIRST_INQUIRY_MS,
+      askAt: now + FIRST_INQUIRY_DELAY_MS,
       asked: 0,
     });
-    this.#deadline = Math.min(this.#deadline, now + FIRST_INQUIRY_MS);
+    this.#deadline = Math.min(this.#deadline, now + FIRST_INQUIRY_DELAY_MS);
     if (this.#tracked.size > MAX_TRACKED) this.#tracked.delete(this.#tracked.keys().next().value!);
   }
 
@@ -94,15 +94,15 @@ export class RumorTracker {
     const inquiries = new Map<NodeName, number[]>();
     this.#deadline = Infinity;
     for (const [seq, tracked] of this.#tracked) {
-      const { others, byRumor, bySupply } = tracked;
+      const { others, byRumor: reachedByMongering, bySupply: reachedByAntiEntropy } = tracked;
       if (tracked.askAt <= now) {
         tracked.asked++;
-        const backoffMs = FIRST_INQUIRY_MS * 2 ** tracked.asked;
+        const backoffMs = FIRST_INQUIRY_DELAY_MS * 2 ** tracked.asked;
         const isDone = tracked.asked === MAX_INQUIRIES ||
-          byRumor.size + bySupply.size === others.size;
+          reachedByMongering.size + reachedByAntiEntropy.size === others.size;
         tracked.askAt = isDone ? Infinity : now + backoffMs;
         for (const name of others) {
-          if (byRumor.has(name) || bySupply.has(name)) continue;
+          if (reachedByMongering.has(name) || reachedByAntiEntropy.has(name)) continue;
           GOSSIP_COVERAGE_POINTS.inquired.hit();
           inquiries.getOrInsertComputed(name, () => []).push(seq);
         }
@@ -125,8 +125,8 @@ export class RumorTracker {
       return;
     }
     (isByRumor ? tracked.byRumor : tracked.bySupply).add(from);
-    const tookMs = Math.max(0, now - ageMs - tracked.createdAt);
-    tracked.lastMs = Math.max(tracked.lastMs ?? 0, tookMs);
+    const delayMs = Math.max(0, now - ageMs - tracked.createdAt);
+    tracked.lastMs = Math.max(tracked.lastMs ?? 0, delayMs);
     tracked.lastHops = Math.max(tracked.lastHops, hops);
   }
 
@@ -134,10 +134,12 @@ export class RumorTracker {
   get measures(): RumorMeasure[] {
     return Array.from(
       this.#tracked.values(),
-      ({ others, byRumor, bySupply, lastMs, lastHops }) => ({
+      (
+        { others, byRumor: reachedByMongering, bySupply: reachedByAntiEntropy, lastMs, lastHops },
+      ) => ({
         others: others.size,
-        reached: byRumor.size + bySupply.size,
-        missed: others.size - byRumor.size,
+        reached: reachedByMongering.size + reachedByAntiEntropy.size,
+        missed: others.size - reachedByMongering.size,
         lastMs,
         lastHops,
       }),
@@ -146,24 +148,24 @@ export class RumorTracker {
 }
 
 /** How many of the latest arrivals to remember. Origins only ask about their latest rumors. */
-const MAX_REMEMBERED = 10_000;
+const MAX_STORED_ARRIVALS = 10_000;
 
 type StoredArrival = Omit<Arrival, "ageMs"> & { readonly at: Millis };
 
 /** Records how rumors reached this node, and creates the receipts for their origins. */
 export class Arrivals {
   /** Oldest first. */
-  readonly #remembered = new Map<RumorKey, StoredArrival>();
-  /** Pending receipts, by origin and process. */
-  readonly #pending = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
+  readonly #arrivals = new Map<RumorKey, StoredArrival>();
+  /** By origin and process. */
+  readonly #pendingReceipts = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
 
   /** Records a rumor's first arrival. */
   recordFirst(rumor: Rumor, isByRumor: boolean, now: Millis): void {
     if (!rumor.wantsReceipt) return;
     const { origin, run, seq, hops } = rumor;
-    this.#remembered.set(toRumorKey(rumor), { seq, hops, isByRumor, at: now });
-    if (this.#remembered.size > MAX_REMEMBERED) {
-      this.#remembered.delete(this.#remembered.keys().next().value!);
+    this.#arrivals.set(toRumorKey(rumor), { seq, hops, isByRumor, at: now });
+    if (this.#arrivals.size > MAX_STORED_ARRIVALS) {
+      this.#arrivals.delete(this.#arrivals.keys().next().value!);
     }
     this.#addToReceipt(origin, run, { seq, hops, isByRumor, ageMs: 0 });
   }
@@ -173,35 +175,35 @@ export class Arrivals {
    * slower but didn't miss this node.
    */
   recordDuplicate(rumor: RumorId, now: Millis): void {
-    const known = this.#remembered.get(toRumorKey(rumor));
-    if (known === undefined || known.isByRumor) return;
-    this.#remembered.set(toRumorKey(rumor), { ...known, isByRumor: true });
-    const { at, seq, hops } = known;
+    const storedArrival = this.#arrivals.get(toRumorKey(rumor));
+    if (storedArrival === undefined || storedArrival.isByRumor) return;
+    this.#arrivals.set(toRumorKey(rumor), { ...storedArrival, isByRumor: true });
+    const { at, seq, hops } = storedArrival;
     const ageMs = Math.max(0, Math.round(now - at));
     this.#addToReceipt(rumor.origin, rumor.run, { seq, hops, isByRumor: true, ageMs });
   }
 
   #addToReceipt(origin: NodeName, run: number, arrival: Arrival): void {
     const key = `${run} ${origin}`;
-    const receipt = this.#pending.get(key);
+    const receipt = this.#pendingReceipts.get(key);
     if (receipt !== undefined) receipt.arrivals.push(arrival);
-    else this.#pending.set(key, { type: "receipt", origin, run, arrivals: [arrival] });
+    else this.#pendingReceipts.set(key, { type: "receipt", origin, run, arrivals: [arrival] });
   }
 
   /** Returns and clears the pending receipts, one per origin process. */
   take(): readonly Receipt[] {
-    if (this.#pending.size === 0) return [];
-    const receipts = [...this.#pending.values()];
-    this.#pending.clear();
+    if (this.#pendingReceipts.size === 0) return [];
+    const receipts = [...this.#pendingReceipts.values()];
+    this.#pendingReceipts.clear();
     return receipts;
   }
 
   /** Returns the answer to an inquiry, or null if none of the rumors is remembered. */
   answer(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
     const arrivals = seqs.flatMap((seq): Arrival[] => {
-      const remembered = this.#remembered.get(toRumorKey({ origin, run, seq }));
-      if (remembered === undefined) return [];
-      const { at, ...arrival } = remembered;
+      const storedArrival = this.#arrivals.get(toRumorKey({ origin, run, seq }));
+      if (storedArrival === undefined) return [];
+      const { at, ...arrival } = storedArrival;
       return [{ ...arrival, ageMs: Math.max(0, Math.round(now - at)) }];
     });
     return arrivals.length === 0 ? null : { type: "receipt", origin, run, arrivals };

@@ -9,8 +9,8 @@
  *
  * - no node has reached it,
  * - all other nodes have answered, or have had a second timeout to do so, and
- * - another node confirms it, by a `nack` or by reporting the death, or all other members refuse
- *   too.
+ * - another node confirms the refusal, by a `nack` or by reporting the death, or all other members'
+ *   ports refuse too.
  *
  * The other nodes have then been refused themselves, so they accept the report without verifying it
  * again.
@@ -38,7 +38,7 @@ import {
 const PINGS_PER_TIMEOUT = 4;
 
 /** A refusal corroborates another node's report for this many probe timeouts. */
-const FRESH_TIMEOUTS = 8;
+const REFUSAL_VALIDITY_IN_TIMEOUTS = 8;
 
 export interface RefusalOutbox extends Pick<GossipOutbox, "check"> {
   send(address: string, body: MembershipMessage): void;
@@ -59,7 +59,7 @@ interface Verification {
 }
 
 /** Other nodes' requests to try a member's port. */
-interface Request {
+interface PortCheckRequest {
   readonly record: MemberRecord;
   /** The requesters' addresses. */
   readonly requesters: Set<string>;
@@ -71,11 +71,11 @@ export class Refusals {
   readonly #timeoutMs: Millis;
   /** Only for members that are up. */
   readonly #verifications = new Map<NodeName, Verification>();
-  readonly #requests = new Map<NodeName, Request>();
+  readonly #requests = new Map<NodeName, PortCheckRequest>();
   /** Suspects that another node has reported dead. */
-  readonly #reported = new Set<NodeName>();
+  readonly #recordDeathReport = new Set<NodeName>();
   /** Addresses whose refusals are ignored, oldest first. */
-  readonly #distrusted = new Set<string>();
+  readonly #distrustedAddresses = new Set<string>();
 
   /** @param timeoutMs The probe timeout. */
   constructor(table: MemberTable, outbox: RefusalOutbox, timeoutMs: Millis) {
@@ -87,7 +87,7 @@ export class Refusals {
   /** When `tick` must be called next. */
   get deadline(): Millis {
     let at = Infinity;
-    // Read after every message, and the map is nearly always empty.
+    // This getter runs after every message, and the map is nearly always empty.
     if (this.#verifications.size === 0) return at;
     for (const { dueAt } of this.#verifications.values()) at = Math.min(at, dueAt);
     return at;
@@ -96,13 +96,13 @@ export class Refusals {
   /**
    * Handles a refused connection.
    *
-   * @param silent The members at this address that are suspects, or haven't answered the current
-   * probe.
+   * @param silentMembers The members at this address that are suspects, or haven't answered the
+   * current probe.
    */
-  refused(address: string, silent: readonly MemberRecord[], now: Millis): void {
-    const isTrusted = !this.#distrusted.has(address);
+  refused(address: string, silentMembers: readonly MemberRecord[], now: Millis): void {
+    const isTrusted = !this.#distrustedAddresses.has(address);
     const requests = this.#takeRequests(address);
-    if (silent.length + requests.length === 0) return this.#distrustIfUnexplained(address);
+    if (silentMembers.length + requests.length === 0) return this.#distrustIfUnexplained(address);
     for (const { record, requesters } of requests) {
       const isUp = this.#table.isUp(record.name);
       if (isUp && !isTrusted) continue;
@@ -110,10 +110,10 @@ export class Refusals {
       if (isUp && !this.#verifications.has(record.name)) this.#startVerification(record, null, now);
     }
     if (!isTrusted) return;
-    for (const record of silent) {
+    for (const record of silentMembers) {
       if (this.#verifications.get(record.name)?.awaited) continue;
-      const others = this.#table.upNames.filter((name) => name !== record.name);
-      this.#startVerification(record, new Set(others), now);
+      const otherNames = this.#table.upNames.filter((name) => name !== record.name);
+      this.#startVerification(record, new Set(otherNames), now);
     }
   }
 
@@ -125,14 +125,14 @@ export class Refusals {
     for (const [name, { record }] of this.#verifications) {
       if (record.address === address) this.#verifications.delete(name);
     }
-    this.#distrusted.delete(address);
+    this.#distrustedAddresses.delete(address);
   }
 
-  /** Tries a member's port for `requester`, which was refused by it. */
+  /** Tries a member's port on behalf of `requester`, whose own connection was refused. */
   requested(record: MemberRecord, requester: string): void {
-    const known = this.#requests.get(record.name);
-    const requesters = known?.record.address === record.address
-      ? known.requesters
+    const existing = this.#requests.get(record.name);
+    const requesters = existing?.record.address === record.address
+      ? existing.requesters
       : new Set<string>();
     if (requesters.size < MAX_MEMBERS) requesters.add(requester);
     this.#requests.set(record.name, { record, requesters });
@@ -156,7 +156,7 @@ export class Refusals {
     if (verification !== undefined && !this.#isFresh(verification, now)) {
       this.#verifications.delete(name);
     }
-    this.#reported.add(name);
+    this.#recordDeathReport.add(name);
     if (verification === undefined || !this.#verifications.has(name)) return false;
     if (verification.dueAt === Infinity) {
       verification.dueAt = Math.max(now, verification.refusedAt + this.#timeoutMs);
@@ -167,46 +167,58 @@ export class Refusals {
   /** Records that the member has answered this node or another. */
   reached(name: NodeName): void {
     this.#requests.delete(name);
-    this.#reported.delete(name);
+    this.#recordDeathReport.delete(name);
     if (this.#endVerification(name)) GOSSIP_COVERAGE_POINTS.refusalDisproved.hit();
   }
 
   /** Handles a change of a member's record. */
   changed({ name, address, incarnation, state }: MemberRecord): void {
-    this.#reported.delete(name);
-    const known = this.#verifications.get(name)?.record;
-    const isSame = known?.incarnation === incarnation && known.address === address;
-    if (state !== "suspect" || !isSame) this.#endVerification(name);
+    this.#recordDeathReport.delete(name);
+    const existing = this.#verifications.get(name)?.record;
+    const isSameProcess = existing?.incarnation === incarnation && existing.address === address;
+    if (state !== "suspect" || !isSameProcess) this.#endVerification(name);
     if (state === "alive") this.recheck(address);
     if (state === "dead" || state === "left") this.#requests.delete(name);
   }
 
   /** Retries a distrusted address: the firewall may be gone, or a new process may be listening. */
   recheck(address: string): void {
-    if (this.#distrusted.has(address)) this.#outbox.check(address);
+    if (this.#distrustedAddresses.has(address)) this.#outbox.check(address);
   }
 
   /** Advances the verifications. Returns the members found dead. */
   tick(now: Millis): NodeName[] {
     if (now < this.deadline) return [];
-    const all = [...this.#verifications.values()];
+    const verifications = [...this.#verifications.values()];
     const doAllRefuse =
-      all.filter(({ awaited }) => awaited !== null).length === this.#table.upCount;
-    const dead: NodeName[] = [];
-    for (const verification of all) {
-      if (this.#isDead(verification, doAllRefuse, now)) dead.push(verification.record.name);
+      verifications.filter(({ awaited: pendingMembers }) => pendingMembers !== null).length ===
+        this.#table.upCount;
+    const deadNames: NodeName[] = [];
+    for (const verification of verifications) {
+      if (this.#isDead(verification, doAllRefuse, now)) deadNames.push(verification.record.name);
       else if (now >= verification.dueAt) this.#advance(verification, now);
     }
-    return dead;
+    return deadNames;
   }
 
-  #startVerification(record: MemberRecord, awaited: Set<NodeName> | null, now: Millis): void {
-    const verification = { record, refusedAt: now, awaited, hasNack: false, pings: 0, dueAt: now };
+  #startVerification(
+    record: MemberRecord,
+    pendingMembers: Set<NodeName> | null,
+    now: Millis,
+  ): void {
+    const verification = {
+      record,
+      refusedAt: now,
+      awaited: pendingMembers,
+      hasNack: false,
+      pings: 0,
+      dueAt: now,
+    };
     this.#verifications.set(record.name, verification);
     this.#advance(verification, now);
   }
 
-  /** Returns whether there was a verification. */
+  /** Ends a verification and distrusts the address. Returns whether one was in progress. */
   #endVerification(name: NodeName): boolean {
     const verification = this.#verifications.get(name);
     if (verification === undefined) return false;
@@ -216,9 +228,9 @@ export class Refusals {
   }
 
   #advance(verification: Verification, now: Millis): void {
-    const { record: { name: target, address }, awaited, refusedAt } = verification;
+    const { record: { name: target, address }, awaited: pendingMembers, refusedAt } = verification;
     const endsAt = refusedAt + 2 * this.#timeoutMs;
-    if (awaited === null || now >= endsAt) {
+    if (pendingMembers === null || now >= endsAt) {
       verification.dueAt = Infinity;
       return;
     }
@@ -226,8 +238,8 @@ export class Refusals {
     verification.dueAt = Math.max(now, refusedAt + this.#timeoutMs * (pings / PINGS_PER_TIMEOUT));
     this.#outbox.send(address, { type: "ping", target, probe: 0 });
     if (pings % 2 === 0) return;
-    for (const name of awaited) {
-      if (!this.#table.isUp(name)) awaited.delete(name);
+    for (const name of pendingMembers) {
+      if (!this.#table.isUp(name)) pendingMembers.delete(name);
       else {
         const request = { type: "ping-request", target, address, probe: REFUSAL_PROBE } as const;
         this.#outbox.send(this.#table.get(name)!.address, request);
@@ -237,17 +249,17 @@ export class Refusals {
 
   /** Applies the rule at the top of this file. */
   #isDead(verification: Verification, doAllRefuse: boolean, now: Millis): boolean {
-    const { record, refusedAt, awaited, hasNack } = verification;
-    const timeouts = awaited === null || awaited.size === 0 ? 1 : 2;
-    const isConfirmed = hasNack || this.#reported.has(record.name) || doAllRefuse;
+    const { record, refusedAt, awaited: pendingMembers, hasNack } = verification;
+    const timeouts = pendingMembers === null || pendingMembers.size === 0 ? 1 : 2;
+    const isConfirmed = hasNack || this.#recordDeathReport.has(record.name) || doAllRefuse;
     return isConfirmed && now >= refusedAt + timeouts * this.#timeoutMs;
   }
 
   #isFresh({ refusedAt }: Verification, now: Millis): boolean {
-    return now < refusedAt + FRESH_TIMEOUTS * this.#timeoutMs;
+    return now < refusedAt + REFUSAL_VALIDITY_IN_TIMEOUTS * this.#timeoutMs;
   }
 
-  #takeRequests(address: string): Request[] {
+  #takeRequests(address: string): PortCheckRequest[] {
     const requests = [...this.#requests.values()].filter(({ record }) =>
       record.address === address
     );
@@ -264,14 +276,16 @@ export class Refusals {
    * meanwhile.
    */
   #distrustIfUnexplained(address: string): void {
-    const isAwaited = this.#verifications.values().some(({ record }) => record.address === address);
-    if (!isAwaited) this.#distrust(address);
+    const isBeingVerified = this.#verifications.values().some(({ record }) =>
+      record.address === address
+    );
+    if (!isBeingVerified) this.#distrust(address);
   }
 
   #distrust(address: string): void {
-    this.#distrusted.add(address);
-    if (this.#distrusted.size > MAX_MEMBERS) {
-      this.#distrusted.delete(this.#distrusted.values().next().value!);
+    this.#distrustedAddresses.add(address);
+    if (this.#distrustedAddresses.size > MAX_MEMBERS) {
+      this.#distrustedAddresses.delete(this.#distrustedAddresses.values().next().value!);
     }
   }
 }

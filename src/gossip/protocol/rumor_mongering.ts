@@ -29,7 +29,7 @@ import { GOSSIP_RULES, type GossipRules, type MongeringOptions } from "./gossip_
 /** The rules that planted bugs may replace. */
 export type MongeringRules = Pick<GossipRules, "losesInterest">;
 
-const NONE: ReadonlyMap<never, number> = new Map<never, number>();
+const NO_RUMORS: ReadonlyMap<never, number> = new Map<never, number>();
 
 /**
  * One node's hot rumors. Rumors are compared like the keys of a `Map`.
@@ -44,7 +44,7 @@ export class RumorMongering<Rumor> {
    * The hot rumors, each with its consecutive contacts that counted towards stopping. Null while no
    * rumor is hot, so that the many idle nodes of a simulation use little memory.
    */
-  #counts: Map<Rumor, number> | null = null;
+  #contactCounts: Map<Rumor, number> | null = null;
 
   /** @throws {RangeError} If `k` is not a positive integer. */
   constructor(
@@ -53,7 +53,7 @@ export class RumorMongering<Rumor> {
     rules: MongeringRules = GOSSIP_RULES,
   ) {
     if (!(Number.isSafeInteger(options.k) && options.k >= 1)) {
-      throw new RangeError(`k is a whole number from 1, not ${options.k}`);
+      throw new RangeError(`k must be a positive integer, got ${options.k}`);
     }
     this.#options = options;
     this.#random = random;
@@ -62,27 +62,27 @@ export class RumorMongering<Rumor> {
 
   /** Whether no rumor is hot. */
   get isIdle(): boolean {
-    return this.#counts === null;
+    return this.#contactCounts === null;
   }
 
   /** The hot rumors, oldest first. A rumor that cools during the iteration is skipped. */
   get hot(): Iterable<Rumor> {
-    return (this.#counts ?? NONE).keys();
+    return (this.#contactCounts ?? NO_RUMORS).keys();
   }
 
   isHot(rumor: Rumor): boolean {
-    return this.#counts !== null && this.#counts.has(rumor);
+    return this.#contactCounts !== null && this.#contactCounts.has(rumor);
   }
 
   /** Makes a new rumor hot. Does nothing if it is hot already. */
   learn(rumor: Rumor): void {
-    this.#counts ??= new Map();
-    if (!this.#counts.has(rumor)) this.#counts.set(rumor, 0);
+    this.#contactCounts ??= new Map();
+    if (!this.#contactCounts.has(rumor)) this.#contactCounts.set(rumor, 0);
   }
 
   /** Records that the rumor was sent to one partner. This only counts in blind mode. */
   sent(rumor: Rumor): void {
-    if (this.#options.reaction === "blind") this.#count(rumor);
+    if (this.#options.reaction === "blind") this.#countContact(rumor);
   }
 
   /**
@@ -91,24 +91,24 @@ export class RumorMongering<Rumor> {
    */
   answered(rumor: Rumor, wasKnown: boolean): void {
     if (this.#options.reaction !== "feedback") return;
-    if (wasKnown) this.#count(rumor);
-    else if (this.isHot(rumor)) this.#counts!.set(rumor, 0);
+    if (wasKnown) this.#countContact(rumor);
+    else if (this.isHot(rumor)) this.#contactCounts!.set(rumor, 0);
   }
 
   /** Stops spreading the rumor, whatever the count. */
   forget(rumor: Rumor): void {
-    if (this.#counts === null) return;
-    this.#counts.delete(rumor);
-    if (this.#counts.size === 0) this.#counts = null;
+    if (this.#contactCounts === null) return;
+    this.#contactCounts.delete(rumor);
+    if (this.#contactCounts.size === 0) this.#contactCounts = null;
   }
 
   /** Counts a contact towards stopping. Feedback may arrive after the rumor has cooled. */
-  #count(rumor: Rumor): void {
-    const previous = this.#counts?.get(rumor);
+  #countContact(rumor: Rumor): void {
+    const previous = this.#contactCounts?.get(rumor);
     if (previous === undefined) return;
     const count = previous + 1;
     if (this.#rules.losesInterest && this.#shouldStop(count)) this.forget(rumor);
-    else this.#counts!.set(rumor, count);
+    else this.#contactCounts!.set(rumor, count);
   }
 
   #shouldStop(count: number): boolean {

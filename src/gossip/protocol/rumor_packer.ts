@@ -12,33 +12,36 @@ import type { RumorKey } from "./rumor_store.ts";
  * The size of a batch in UTF-16 units, including overhead. With plain text, this is about what fits
  * into a datagram beside the envelope.
  */
-const BATCH_UNITS = 700;
+const MAX_BATCH_LENGTH = 700;
 
 /** The overhead of a rumor, not counting its origin's name. */
-const OVERHEAD_UNITS = 24;
+const RUMOR_OVERHEAD_LENGTH = 24;
 
 /** Longer texts, in UTF-16 units, are offered first, since an offer costs little in comparison. */
-const LARGE_UNITS = 4096;
+const MAX_SMALL_TEXT_LENGTH = 4096;
 
 export class RumorPacker {
   /** Returns whether the rumor is offered before it is sent. */
   isLarge({ text }: Rumor): boolean {
-    return text.length > LARGE_UNITS;
+    return text.length > MAX_SMALL_TEXT_LENGTH;
   }
 
   /** Returns the messages that carry or offer these rumors. */
   pack(rumors: readonly Rumor[]): (Push | Offer)[] {
     const messages: (Push | Offer)[] = [];
-    const offered = rumors.filter((rumor) => this.isLarge(rumor));
-    for (const batch of splitIntoBatches(offered, overheadUnits)) {
+    const largeRumors = rumors.filter((rumor) => this.isLarge(rumor));
+    for (const batch of splitIntoBatches(largeRumors, overheadLength)) {
       messages.push({
         type: "offer",
         rumors: batch.map(({ origin, run, seq }) => ({ origin, run, seq })),
       });
     }
-    const small = rumors.filter((rumor) => !this.isLarge(rumor));
+    const smallRumors = rumors.filter((rumor) => !this.isLarge(rumor));
     for (
-      const batch of splitIntoBatches(small, (rumor) => overheadUnits(rumor) + rumor.text.length)
+      const batch of splitIntoBatches(
+        smallRumors,
+        (rumor) => overheadLength(rumor) + rumor.text.length,
+      )
     ) {
       messages.push({ type: "push", rumors: batch });
     }
@@ -46,22 +49,22 @@ export class RumorPacker {
   }
 }
 
-function overheadUnits({ origin }: RumorId): number {
-  return OVERHEAD_UNITS + origin.length;
+function overheadLength({ origin }: RumorId): number {
+  return RUMOR_OVERHEAD_LENGTH + origin.length;
 }
 
 /** Splits rumors into batches of at most {@linkcode BATCH_UNITS}, or of a single larger rumor. */
 function splitIntoBatches(rumors: readonly Rumor[], measure: (rumor: Rumor) => number): Rumor[][] {
   const batches: Rumor[][] = [];
-  let units = Infinity;
+  let batchLength = Infinity;
   for (const rumor of rumors) {
-    const rumorUnits = measure(rumor);
-    if (units + rumorUnits > BATCH_UNITS) {
+    const rumorLength = measure(rumor);
+    if (batchLength + rumorLength > MAX_BATCH_LENGTH) {
       batches.push([]);
-      units = 0;
+      batchLength = 0;
     }
     batches.at(-1)!.push(rumor);
-    units += rumorUnits;
+    batchLength += rumorLength;
   }
   return batches;
 }
@@ -73,24 +76,24 @@ export const REQUEST_TIMEOUT_MS: Millis = 3000;
  * The maximum number of tracked requests. Beyond this the oldest is forgotten, and its rumor may
  * arrive twice.
  */
-const MAX_WANTED = 1000;
+const MAX_REQUESTS = 1000;
 
 /** The large rumors that were requested and haven't arrived yet. */
 export class WantedRumors {
   /** The timeout of each request, oldest first. */
-  readonly #until = new Map<RumorKey, Millis>();
+  readonly #timeoutAt = new Map<RumorKey, Millis>();
 
-  /** Returns whether to request an offered rumor. */
+  /** Returns whether to request an offered rumor, and if so records the request. */
   want(key: RumorKey, now: Millis): boolean {
-    if ((this.#until.get(key) ?? -Infinity) > now) return false;
-    const wasRequested = this.#until.delete(key);
+    if ((this.#timeoutAt.get(key) ?? -Infinity) > now) return false;
+    const wasRequested = this.#timeoutAt.delete(key);
     if (wasRequested) GOSSIP_COVERAGE_POINTS.requestedAgain.hit();
-    this.#until.set(key, now + REQUEST_TIMEOUT_MS);
-    if (this.#until.size > MAX_WANTED) this.received(this.#until.keys().next().value!);
+    this.#timeoutAt.set(key, now + REQUEST_TIMEOUT_MS);
+    if (this.#timeoutAt.size > MAX_REQUESTS) this.received(this.#timeoutAt.keys().next().value!);
     return true;
   }
 
   received(key: RumorKey): void {
-    this.#until.delete(key);
+    this.#timeoutAt.delete(key);
   }
 }

@@ -8,9 +8,9 @@ import { MAX_RUNS } from "./seen_rumors.ts";
 const OVERHEAD_BYTES = 200;
 
 /**
- * The maximum number of processes whose rumors are kept. It is far below `MAX_RUNS`, so that nodes
- * don't resupply rumors that others have seen and forgotten. Beyond this, all rumors of the least
- * recently heard process are evicted.
+ * The maximum number of origin processes whose rumors are kept. Beyond this, all rumors of the
+ * least recently active one are evicted. The limit is far below `MAX_RUNS`, so that nodes don't
+ * resupply rumors that others have seen and forgotten.
  */
 export const MAX_KEPT_RUNS = MAX_RUNS / 2;
 
@@ -26,7 +26,7 @@ export class RumorStore {
   readonly #maxBytes: number;
   /** In order of arrival. */
   readonly #rumors = new Map<RumorKey, Rumor>();
-  /** The rumors of each process, least recently heard process first. */
+  /** The rumors of each origin process, least recently active first. */
   readonly #runs = new Map<string, Set<RumorKey>>();
   readonly #maxRuns: number;
   #bytes = 0;
@@ -52,33 +52,33 @@ export class RumorStore {
 
   /** Stores a new rumor. Returns the keys of the rumors that were evicted for it. */
   add(rumor: Rumor): RumorKey[] {
-    const added = toRumorKey(rumor);
-    this.#rumors.set(added, rumor);
+    const newKey = toRumorKey(rumor);
+    this.#rumors.set(newKey, rumor);
     this.#bytes += estimateBytes(rumor);
     const run = runKey(rumor);
-    const siblings = this.#runs.get(run) ?? new Set();
+    const runKeys = this.#runs.get(run) ?? new Set();
     this.#runs.delete(run);
-    this.#runs.set(run, siblings.add(added));
-    const dropped: RumorKey[] = [];
+    this.#runs.set(run, runKeys.add(newKey));
+    const evictedKeys: RumorKey[] = [];
     if (this.#runs.size > this.#maxRuns) {
       const [oldestRun] = this.#runs.values();
-      for (const key of oldestRun!) dropped.push(this.#drop(key));
+      for (const key of oldestRun!) evictedKeys.push(this.#evict(key));
     }
     for (const key of this.#rumors.keys()) {
       if (this.#rumors.size <= this.#maxRumors && this.#bytes <= this.#maxBytes) break;
       GOSSIP_COVERAGE_POINTS.listFull.hit();
-      dropped.push(this.#drop(key));
+      evictedKeys.push(this.#evict(key));
     }
-    return dropped;
+    return evictedKeys;
   }
 
-  #drop(key: RumorKey): RumorKey {
+  #evict(key: RumorKey): RumorKey {
     const rumor = this.#rumors.get(key)!;
     this.#rumors.delete(key);
     this.#bytes -= estimateBytes(rumor);
-    const siblings = this.#runs.get(runKey(rumor))!;
-    siblings.delete(key);
-    if (siblings.size === 0) this.#runs.delete(runKey(rumor));
+    const runKeys = this.#runs.get(runKey(rumor))!;
+    runKeys.delete(key);
+    if (runKeys.size === 0) this.#runs.delete(runKey(rumor));
     return key;
   }
 }

@@ -7,7 +7,7 @@ import { GOSSIP_COVERAGE_POINTS } from "./coverage.ts";
 import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
 
 /**
- * The maximum number of origin processes. Beyond this, the least recently heard one is forgotten,
+ * The maximum number of origin processes. Beyond this, the least recently active one is forgotten,
  * and its rumors would count as new again.
  */
 export const MAX_RUNS = 10_000;
@@ -22,7 +22,7 @@ export const MAX_RANGES = 1000;
 type SeqRange = readonly [first: number, last: number];
 
 /** The rumors seen from one process. */
-interface Run {
+interface SeenRun {
   readonly origin: NodeName;
   readonly run: number;
   /** Ascending, and not adjacent. */
@@ -31,43 +31,43 @@ interface Run {
 
 export class SeenRumors {
   readonly #maxRuns: number;
-  readonly #maxPieces: number;
-  /** Least recently heard first. */
-  readonly #runs = new Map<string, Run>();
+  readonly #maxRanges: number;
+  /** Least recently active first. */
+  readonly #runs = new Map<string, SeenRun>();
 
-  constructor(maxRuns = MAX_RUNS, maxPieces = MAX_RANGES) {
+  constructor(maxRuns = MAX_RUNS, maxRanges = MAX_RANGES) {
     this.#maxRuns = maxRuns;
-    this.#maxPieces = maxPieces;
+    this.#maxRanges = maxRanges;
   }
 
   has({ origin, run, seq }: RumorId): boolean {
-    const known = this.#runs.get(runKey(origin, run));
-    return known !== undefined && contains(known.pieces, seq);
+    const seen = this.#runs.get(runKey(origin, run));
+    return seen !== undefined && contains(seen.pieces, seq);
   }
 
   /** Adds a rumor. Returns whether it is new. */
   add({ origin, run, seq }: RumorId): boolean {
     const key = runKey(origin, run);
-    const known = this.#runs.get(key) ?? { origin, run, pieces: [] };
+    const seen = this.#runs.get(key) ?? { origin, run, pieces: [] };
     this.#runs.delete(key);
-    this.#runs.set(key, known);
+    this.#runs.set(key, seen);
     if (this.#runs.size > this.#maxRuns) this.#forgetOldest();
-    return insert(known.pieces, seq, this.#maxPieces);
+    return insert(seen.pieces, seq, this.#maxRanges);
   }
 
   digest(): DigestEntry[] {
-    return Array.from(this.#runs.values(), ({ origin, run, pieces }) => ({
+    return Array.from(this.#runs.values(), ({ origin, run, pieces: ranges }) => ({
       origin,
       run,
-      pieces: pieces.map(([first, last]): SeqRange => [first, last]),
+      pieces: ranges.map(([first, last]): SeqRange => [first, last]),
     }));
   }
 
   /** Returns whether this digest has any rumor that this node hasn't seen. */
   isMissingAnyOf(entries: readonly DigestEntry[]): boolean {
-    return entries.some(({ origin, run, pieces }) => {
-      const known = this.#runs.get(runKey(origin, run))?.pieces ?? [];
-      return pieces.some((range) => !covers(known, range));
+    return entries.some(({ origin, run, pieces: ranges }) => {
+      const seen = this.#runs.get(runKey(origin, run))?.pieces ?? [];
+      return ranges.some((range) => !covers(seen, range));
     });
   }
 
@@ -79,59 +79,61 @@ export class SeenRumors {
 
 /** Looks up rumors in a node's digest. */
 export class DigestIndex {
-  readonly #pieces = new Map<string, readonly SeqRange[]>();
+  readonly #ranges = new Map<string, readonly SeqRange[]>();
 
   constructor(entries: readonly DigestEntry[]) {
-    for (const { origin, run, pieces } of entries) this.#pieces.set(runKey(origin, run), pieces);
+    for (const { origin, run, pieces: ranges } of entries) {
+      this.#ranges.set(runKey(origin, run), ranges);
+    }
   }
 
   has({ origin, run, seq }: RumorId): boolean {
-    const pieces = this.#pieces.get(runKey(origin, run));
-    return pieces !== undefined && contains(pieces, seq);
+    const ranges = this.#ranges.get(runKey(origin, run));
+    return ranges !== undefined && contains(ranges, seq);
   }
 }
 
-/** Unambiguous, because names contain no control characters. */
+/** Returns a map key, which is unambiguous because names contain no control characters. */
 function runKey(origin: NodeName, run: number): string {
   return `${origin}\n${run}`;
 }
 
-function contains(pieces: readonly SeqRange[], seq: number): boolean {
-  const at = findRange(pieces, seq);
-  return at < pieces.length && pieces[at]![0] <= seq;
+function contains(ranges: readonly SeqRange[], seq: number): boolean {
+  const index = findRange(ranges, seq);
+  return index < ranges.length && ranges[index]![0] <= seq;
 }
 
-function covers(pieces: readonly SeqRange[], [first, last]: SeqRange): boolean {
-  const at = findRange(pieces, first);
-  return at < pieces.length && pieces[at]![0] <= first && pieces[at]![1] >= last;
+function covers(ranges: readonly SeqRange[], [first, last]: SeqRange): boolean {
+  const index = findRange(ranges, first);
+  return index < ranges.length && ranges[index]![0] <= first && ranges[index]![1] >= last;
 }
 
 /** Returns the index of the first range that doesn't end before `seq`. */
-function findRange(pieces: readonly SeqRange[], seq: number): number {
+function findRange(ranges: readonly SeqRange[], seq: number): number {
   let low = 0;
-  let high = pieces.length;
+  let high = ranges.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (pieces[middle]![1] < seq) low = middle + 1;
+    if (ranges[middle]![1] < seq) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
 /** Adds `seq` to the ranges. Returns whether it was missing. */
-function insert(pieces: SeqRange[], seq: number, maxPieces: number): boolean {
-  const at = findRange(pieces, seq);
-  const after = pieces[at];
+function insert(ranges: SeqRange[], seq: number, maxRanges: number): boolean {
+  const index = findRange(ranges, seq);
+  const after = ranges[index];
   if (after !== undefined && after[0] <= seq) return false;
-  const before = pieces[at - 1];
+  const before = ranges[index - 1];
   const joinsBefore = before?.[1] === seq - 1;
   const joinsAfter = after?.[0] === seq + 1;
-  const from = joinsBefore ? at - 1 : at;
-  const joined: SeqRange = [joinsBefore ? before![0] : seq, joinsAfter ? after![1] : seq];
-  pieces.splice(from, Number(joinsBefore) + Number(joinsAfter), joined);
-  if (pieces.length > maxPieces) {
+  const startIndex = joinsBefore ? index - 1 : index;
+  const mergedRange: SeqRange = [joinsBefore ? before![0] : seq, joinsAfter ? after![1] : seq];
+  ranges.splice(startIndex, Number(joinsBefore) + Number(joinsAfter), mergedRange);
+  if (ranges.length > maxRanges) {
     GOSSIP_COVERAGE_POINTS.gapSkipped.hit();
-    pieces.splice(0, 2, [pieces[0]![0], pieces[1]![1]]);
+    ranges.splice(0, 2, [ranges[0]![0], ranges[1]![1]]);
   }
   return true;
 }

@@ -25,23 +25,20 @@ interface Suspicion {
 
 export class Suspicions {
   readonly #timeoutMs: Millis;
-  readonly #notifyMs: Millis;
+  readonly #notifyIntervalMs: Millis;
   readonly #suspects = new Map<NodeName, Suspicion>();
 
-  /**
-   * @param timeoutMs How long a suspicion lasts.
-   * @param notifyMs The interval between notifications of a suspect.
-   */
-  constructor(timeoutMs: Millis, notifyMs: Millis) {
+  /** @param timeoutMs How long a suspicion lasts. */
+  constructor(timeoutMs: Millis, notifyIntervalMs: Millis) {
     this.#timeoutMs = timeoutMs;
-    this.#notifyMs = notifyMs;
+    this.#notifyIntervalMs = notifyIntervalMs;
   }
 
   /** When the next timer is due. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const { expiresAt, notifyAt, askAt } of this.#suspects.values()) {
-      at = Math.min(at, expiresAt, notifyAt, askAt ?? Infinity);
+    for (const { expiresAt, notifyAt, askAt: indirectProbeAt } of this.#suspects.values()) {
+      at = Math.min(at, expiresAt, notifyAt, indirectProbeAt ?? Infinity);
     }
     return at;
   }
@@ -86,13 +83,15 @@ export class Suspicions {
   /** Returns the suspects to notify now, and schedules their next notification. */
   takeDueNotifications(now: Millis): NodeName[] {
     const names = this.#select(({ notifyAt }) => notifyAt <= now);
-    for (const name of names) this.#suspects.get(name)!.notifyAt = now + this.#notifyMs;
+    for (const name of names) this.#suspects.get(name)!.notifyAt = now + this.#notifyIntervalMs;
     return names;
   }
 
   /** Returns the suspects to probe through other members now. Each is returned once. */
   takeDueIndirectProbes(now: Millis): NodeName[] {
-    const names = this.#select(({ askAt }) => askAt !== null && askAt <= now);
+    const names = this.#select(({ askAt: indirectProbeAt }) =>
+      indirectProbeAt !== null && indirectProbeAt <= now
+    );
     for (const name of names) this.#suspects.get(name)!.askAt = Infinity;
     return names;
   }

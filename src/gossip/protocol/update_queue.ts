@@ -32,8 +32,8 @@ const RETRANSMIT_FACTOR = 3;
  * Returns how often each member must transmit an update to reach this many members: ceil(log2(n +
  * 1)).
  */
-export function epidemicRounds(members: number): number {
-  return 32 - Math.clz32(members); // The bit length; `Math.log2` may differ between engines.
+export function epidemicRounds(memberCount: number): number {
+  return 32 - Math.clz32(memberCount); // The bit length; `Math.log2` may differ between engines.
 }
 
 interface Update {
@@ -44,22 +44,21 @@ interface Update {
 
 /** The updates to disseminate, at most one per node. */
 export class UpdateQueue {
-  readonly #keepMs: Millis;
+  readonly #minLifetimeMs: Millis;
   readonly #maxQueued: number;
   /** How often each update has been transmitted. */
   readonly #transmits = new Map<NodeName, number>();
   /** The updates, indexed by transmission count; oldest first within each count. */
   readonly #byTransmits: Map<NodeName, Update>[] = [];
   /** Records for the next message only. They go first, and aren't counted. */
-  #next: MemberRecord[] = [];
+  #nextMessageRecords: MemberRecord[] = [];
 
   /**
-   * @param keepMs The minimum time for which an update stays queued. Its transmissions may be used
-   * up in a burst, before a node that only gets updates in replies has asked.
-   * @param maxQueued The maximum number of queued updates.
+   * @param minLifetimeMs The minimum time for which an update stays queued. Otherwise a burst could
+   * use up its transmissions before it reaches a node that only gets updates in replies.
    */
-  constructor(keepMs: Millis, maxQueued = MAX_QUEUED) {
-    this.#keepMs = keepMs;
+  constructor(minLifetimeMs: Millis, maxQueued = MAX_QUEUED) {
+    this.#minLifetimeMs = minLifetimeMs;
     this.#maxQueued = maxQueued;
   }
 
@@ -71,17 +70,19 @@ export class UpdateQueue {
   add(record: MemberRecord, now: Millis): void {
     this.#remove(record.name);
     if (this.#transmits.size >= this.#maxQueued) this.#dropMostTransmitted();
-    this.#put({ record, until: now + this.#keepMs }, 0);
+    this.#put({ record, until: now + this.#minLifetimeMs }, 0);
   }
 
   /** Adds a record to the next message only, because it concerns that message's receiver. */
   addNext(record: MemberRecord): void {
-    if (this.#next.length < MAX_UPDATES_PER_MESSAGE) this.#next.push(record);
+    if (this.#nextMessageRecords.length < MAX_UPDATES_PER_MESSAGE) {
+      this.#nextMessageRecords.push(record);
+    }
   }
 
   /** Returns whether any update has been transmitted too few times for a network of this size. */
-  isUrgent(members: number): boolean {
-    const urgentTransmits = URGENT_FACTOR * epidemicRounds(members);
+  isUrgent(memberCount: number): boolean {
+    const urgentTransmits = URGENT_FACTOR * epidemicRounds(memberCount);
     return this.#byTransmits.some((updates, transmits) =>
       transmits < urgentTransmits && updates.size > 0
     );
@@ -91,27 +92,27 @@ export class UpdateQueue {
    * Returns the updates for one message, and counts the transmission. Drops updates that have been
    * transmitted often enough for a network of this size.
    */
-  take(members: number, now: Millis): MemberRecord[] {
-    const taken = this.#next;
-    this.#next = [];
-    const limit = RETRANSMIT_FACTOR * epidemicRounds(members);
-    for (const update of this.#leastTransmitted(MAX_UPDATES_PER_MESSAGE - taken.length)) {
-      taken.push(update.record);
+  take(memberCount: number, now: Millis): MemberRecord[] {
+    const records = this.#nextMessageRecords;
+    this.#nextMessageRecords = [];
+    const limit = RETRANSMIT_FACTOR * epidemicRounds(memberCount);
+    for (const update of this.#leastTransmitted(MAX_UPDATES_PER_MESSAGE - records.length)) {
+      records.push(update.record);
       const transmits = this.#remove(update.record.name) + 1;
       if (transmits < limit || now < update.until) this.#put(update, Math.min(transmits, limit));
     }
-    return taken;
+    return records;
   }
 
   #leastTransmitted(count: number): Update[] {
-    const found: Update[] = [];
+    const updates: Update[] = [];
     for (const group of this.#byTransmits) {
       for (const update of group.values()) {
-        if (found.length >= count) return found;
-        found.push(update);
+        if (updates.length >= count) return updates;
+        updates.push(update);
       }
     }
-    return found;
+    return updates;
   }
 
   #dropMostTransmitted(): void {
@@ -129,7 +130,7 @@ export class UpdateQueue {
     this.#transmits.set(name, transmits);
   }
 
-  /** Returns the update's transmission count. */
+  /** Removes an update, and returns its transmission count. */
   #remove(name: NodeName): number {
     const transmits = this.#transmits.get(name) ?? 0;
     this.#transmits.delete(name);

@@ -71,7 +71,7 @@ export interface CyclePoint {
 }
 
 /** Six decimals are enough to resolve one node in a million. */
-const DIGITS = 1e6;
+const ROUNDING_FACTOR = 1e6;
 
 /** Converts node counts to fractions of all nodes. */
 export function epidemicCurves(
@@ -80,7 +80,7 @@ export function epidemicCurves(
   trials: number,
 ): EpidemicCurves {
   const shares = (select: (point: CyclePoint) => number) =>
-    points.map((point) => Math.round(DIGITS * select(point) / nodes) / DIGITS);
+    points.map((point) => Math.round(ROUNDING_FACTOR * select(point) / nodes) / ROUNDING_FACTOR);
   return {
     trials,
     heard: shares(({ heard }) => heard.mean),

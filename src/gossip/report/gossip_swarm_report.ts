@@ -58,9 +58,7 @@ export interface RumorSpread {
    * processes.
    */
   readonly steps: readonly (readonly [at: Millis, heard: number, up: number])[];
-  /**
-   * When each process (including the origin) heard the rumor, and whether anti-entropy supplied it.
-   */
+  /** When each process (including the origin) received the rumor, and whether by anti-entropy. */
   readonly hearings: readonly (readonly [node: ProcessId, at: Millis, isSupplied?: true])[];
   /**
    * When the rumor first reached half of the running processes, and all of them; null if it never
@@ -99,11 +97,11 @@ export function gossipSwarmReport(input: GossipReportInput): GossipSwarmReport {
 function collectPeerUpdates(
   { history: { events }, violations }: GossipReportInput,
 ): readonly PeerUpdate[] {
-  const all = events.flatMap((event): PeerUpdate[] =>
+  const updates = events.flatMap((event): PeerUpdate[] =>
     event.event === "peer" ? [[roundToMicros(event.at), event.node, event.other, event.isUp]] : []
   );
   const violatedAt = violations.find(({ place }) => typeof place?.at === "number")?.place?.at;
-  return excerpt(all, PEER_UPDATES_MAX, ([at]) => at >= (violatedAt ?? Infinity)).items;
+  return excerpt(updates, PEER_UPDATES_MAX, ([at]) => at >= (violatedAt ?? Infinity)).items;
 }
 
 function collectIncarnations({ events, endAt }: GossipHistory): NodeIncarnation[] {
@@ -127,19 +125,19 @@ type MutableSpread =
   };
 
 function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
-  const up = new Set<number>();
+  const runningProcesses = new Set<number>();
   const rumors = new Map<string, MutableSpread>();
   const record = (rumor: MutableSpread, at: Millis) =>
-    recordStep(rumor, roundToMicros(at), up.size);
+    recordStep(rumor, roundToMicros(at), runningProcesses.size);
   for (const event of events) {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
-        up.add(run);
+        runningProcesses.add(run);
         for (const rumor of rumors.values()) record(rumor, at);
         break;
       case "ended":
-        up.delete(run);
+        runningProcesses.delete(run);
         for (const rumor of rumors.values()) {
           rumor.heardBy.delete(run);
           record(rumor, at);
@@ -165,7 +163,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
         rumor.hearings.push(
           event.by === "supply" ? [node, roundToMicros(at), true] : [node, roundToMicros(at)],
         );
-        if (up.has(run)) rumor.heardBy.add(run);
+        if (runningProcesses.has(run)) rumor.heardBy.add(run);
         record(rumor, at);
         break;
       }
@@ -176,24 +174,24 @@ function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
   return [...rumors.values()].map(({ heardBy: _, ...spread }) => spread);
 }
 
-function recordStep(rumor: MutableSpread, at: Millis, up: number): void {
+function recordStep(rumor: MutableSpread, at: Millis, runningCount: number): void {
   const heard = rumor.heardBy.size;
   const last = rumor.steps.at(-1);
-  if (last?.[1] === heard && last[2] === up) return;
+  if (last?.[1] === heard && last[2] === runningCount) return;
   // Only the final state at each time is visible.
   if (last?.[0] === at) rumor.steps.pop();
-  rumor.steps.push([at, heard, up]);
-  if (heard > 0 && 2 * heard >= up) rumor.halfAt ??= at;
-  if (heard > 0 && heard === up) rumor.allAt ??= at;
+  rumor.steps.push([at, heard, runningCount]);
+  if (heard > 0 && 2 * heard >= runningCount) rumor.halfAt ??= at;
+  if (heard > 0 && heard === runningCount) rumor.allAt ??= at;
 }
 
 /** Keeps every Nth rumor, with N as small as `SPREAD_STEPS_MAX` allows. */
 function sampleToFit(rumors: readonly RumorSpread[]): RumorSpread[] {
-  const cost = (sample: readonly RumorSpread[]) =>
-    sumBy(sample, ({ steps, hearings }) => steps.length + hearings.length);
-  for (let stride = Math.max(1, Math.ceil(cost(rumors) / SPREAD_STEPS_MAX));; stride++) {
+  const countEntries = (sample: readonly RumorSpread[]) =>
+    sumBy(sample, ({ steps, hearings: deliveries }) => steps.length + deliveries.length);
+  for (let stride = Math.max(1, Math.ceil(countEntries(rumors) / SPREAD_STEPS_MAX));; stride++) {
     const sample = rumors.filter((_, i) => i % stride === 0);
-    if (cost(sample) <= SPREAD_STEPS_MAX) return sample;
+    if (countEntries(sample) <= SPREAD_STEPS_MAX) return sample;
     if (stride >= rumors.length) return [];
   }
 }

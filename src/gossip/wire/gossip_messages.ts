@@ -6,7 +6,7 @@
  * import { decodeGossip, encodeGossip } from "./gossip_messages.ts";
  *
  * const from = { name: "a", address: "127.0.0.1:7001", incarnation: 1, state: "alive" } as const;
- * const bytes = encodeGossip({ type: "pull", from, news: [] });
+ * const bytes = encodeGossip({ type: "pull", from, updates: [] });
  * console.assert(decodeGossip(bytes)?.type === "pull");
  * ```
  *
@@ -68,26 +68,26 @@ export const MAX_NODE_NAME = 64;
 export const MAX_HOPS = 0xffff_ffff;
 
 /** The envelope follows the format version and the kind. */
-const ENVELOPE_AT = 2;
+const ENVELOPE_INDEX = 2;
 
 /** Encodes a message into a new buffer. */
 export function encodeGossip(message: GossipMessage): Uint8Array {
   const header = [DATAGRAM_VERSION, GossipKind[message.type], ...envelope.write(message)];
-  // The library reuses its buffer, but the caller keeps the message.
+  // Copy the bytes, because the encoder reuses its buffer.
   return encodeValue([...header, ...bodies.write(message)]).slice();
 }
 
 /** Decodes one message; null if it is malformed. */
 export function decodeGossip(bytes: Uint8Array): GossipMessage | null {
-  return orNull(() => read(decodeValue(bytes)));
+  return nullIfMalformed(() => read(decodeValue(bytes)));
 }
 
 /** Reads a message already decoded from msgpack; null if it is malformed. */
 export function readGossip(value: unknown): GossipMessage | null {
-  return orNull(() => read(value));
+  return nullIfMalformed(() => read(value));
 }
 
-function orNull(read: () => GossipMessage): GossipMessage | null {
+function nullIfMalformed(read: () => GossipMessage): GossipMessage | null {
   try {
     return read();
   } catch (error) {
@@ -99,8 +99,8 @@ function orNull(read: () => GossipMessage): GossipMessage | null {
 function read(value: unknown): GossipMessage {
   if (!Array.isArray(value)) throw invalidField("message", "an array");
   if (value[0] !== DATAGRAM_VERSION) throw invalidField("format", `${DATAGRAM_VERSION}`);
-  const body = bodies.read(value[1], value, ENVELOPE_AT + envelope.length);
-  return { ...envelope.read(value, ENVELOPE_AT), ...body };
+  const body = bodies.read(value[1], value, ENVELOPE_INDEX + envelope.length);
+  return { ...envelope.read(value, ENVELOPE_INDEX), ...body };
 }
 
 // --- fields
@@ -111,10 +111,10 @@ const positive = integer(1, Number.MAX_SAFE_INTEGER);
  * Excludes control, format and separator characters, and U+FFFD, which replaces invalid UTF-8 and
  * could make two names equal. The `u` flag makes the length count code points.
  */
-const NAME = new RegExp(`^[^\\uFFFD\\p{Cc}\\p{Cf}\\p{Cs}\\p{Z}]{1,${MAX_NODE_NAME}}$`, "u");
+const NAME_PATTERN = new RegExp(`^[^\\uFFFD\\p{Cc}\\p{Cf}\\p{Cs}\\p{Z}]{1,${MAX_NODE_NAME}}$`, "u");
 
 const name: Check<string> = (value, field) => {
-  if (typeof value === "string" && NAME.test(value)) return value;
+  if (typeof value === "string" && NAME_PATTERN.test(value)) return value;
   throw invalidField(field, `a name of 1 to ${MAX_NODE_NAME} characters`);
 };
 
@@ -137,16 +137,18 @@ const hops: Codec<number> = {
 /**
  * The ranges' bounds in a flat array: at least one range, ascending, with a gap between any two.
  */
-const pieces: Codec<DigestEntry["pieces"]> = {
-  write: (all) => all.flat(),
+const ranges: Codec<DigestEntry["pieces"]> = {
+  write: (seqRanges) => seqRanges.flat(),
   read(value, field) {
     const numbers = array(positive, Infinity)(value, field);
     if (numbers.length === 0 || numbers.length % 2 !== 0) throw invalidField(field, "pairs");
     return Array.from({ length: numbers.length / 2 }, (_, i) => {
-      const before = numbers[2 * i - 1] ?? -1;
+      const previousLast = numbers[2 * i - 1] ?? -1;
       const first = numbers[2 * i]!;
       const last = numbers[2 * i + 1]!;
-      if (first <= before + 1 || last < first) throw invalidField(field, "in ascending order");
+      if (first <= previousLast + 1 || last < first) {
+        throw invalidField(field, "in ascending order");
+      }
       return [first, last] as const;
     });
   },
@@ -170,7 +172,7 @@ const arrivals = table(
   MAX_GOSSIP_ENTRIES,
 );
 const entries = table(
-  new Tuple<DigestEntry>({ origin: name, run: count, pieces }),
+  new Tuple<DigestEntry>({ origin: name, run: count, pieces: ranges }),
   MAX_GOSSIP_ENTRIES,
 );
 

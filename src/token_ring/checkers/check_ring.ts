@@ -24,10 +24,10 @@ const CHECKS = [
   checkFencing,
   checkOneToken,
   checkMajority,
-  checkAlive,
+  checkLiveness,
   checkServed,
   checkRotation,
-  checkPace,
+  checkLatencyBound,
 ];
 
 /** Returns at most one violation per property, in the order of the properties. */
@@ -36,7 +36,7 @@ export function checkRing(history: RingHistory): RingViolation[] {
 }
 
 /** The interval in which the lock was held, excluding `endAt`. */
-interface Use {
+interface LockUse {
   readonly grant: LockGranted;
   endAt: number;
 }
@@ -46,26 +46,26 @@ interface Use {
  * compared with the earlier use that ended last.
  */
 export function checkExclusion({ events }: RingHistory): RingViolation | null {
-  const uses = new Map<number, Use>();
+  const uses = new Map<number, LockUse>();
   for (const event of events) {
     if (event.event === "granted") uses.set(event.request, { grant: event, endAt: Infinity });
     if (event.event === "ended") uses.get(event.request)!.endAt = event.at;
   }
-  let latest: Use | null = null;
+  let latest: LockUse | null = null;
   for (const use of uses.values()) {
-    if (latest !== null && use.grant.at < latest.endAt) return overlap(latest, use);
+    if (latest !== null && use.grant.at < latest.endAt) return overlapViolation(latest, use);
     if (latest === null || use.endAt > latest.endAt) latest = use;
   }
   return null;
 }
 
-function overlap(first: Use, second: Use): RingViolation {
+function overlapViolation(first: LockUse, second: LockUse): RingViolation {
   const until = first.endAt === Infinity ? "the end" : formatTime(first.endAt);
   const fence = formatFence(second.grant.fence);
-  const other = formatFence(first.grant.fence);
+  const firstFence = formatFence(first.grant.fence);
   const witness =
     `node ${second.grant.node} got the lock at ${formatTime(second.grant.at)} with fencing ` +
-    `number ${fence}, while node ${first.grant.node} used it until ${until} with ${other}`;
+    `number ${fence}, while node ${first.grant.node} used it until ${until} with ${firstFence}`;
   return { property: "exclusion", ...findingAt(second.grant, witness) };
 }
 
@@ -94,25 +94,25 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
   const last = new Map<number, TokenArrived>();
   for (const event of events) {
     if (event.event !== "arrived") continue;
-    const before = last.get(event.epoch);
-    if (before !== undefined && event.sequence !== before.sequence + 1) {
+    const previous = last.get(event.epoch);
+    if (previous !== undefined && event.sequence !== previous.sequence + 1) {
       const witness =
         `in epoch ${event.epoch} token ${event.sequence} arrived at node ${event.node} at ` +
-        `${formatTime(event.at)}, after token ${before.sequence} had arrived at node ` +
-        `${before.node}: ` +
-        describeSecond(event, first.get(event.epoch)!);
+        `${formatTime(event.at)}, after token ${previous.sequence} had arrived at node ` +
+        `${previous.node}: ` +
+        describeDuplicateToken(event, first.get(event.epoch)!);
       return { property: "one-token", ...findingAt(event, witness) };
     }
-    if (before === undefined) first.set(event.epoch, event);
+    if (previous === undefined) first.set(event.epoch, event);
     last.set(event.epoch, event);
   }
   return null;
 }
 
 /** Distinguishes two tokens, which may have the same sequence number. */
-function describeSecond({ node }: TokenArrived, made: TokenArrived): string {
-  return `this one first appeared at node ${node}, and the other was created at node ${made.node} at ` +
-    formatTime(made.at);
+function describeDuplicateToken({ node }: TokenArrived, firstArrival: TokenArrived): string {
+  return `this one first appeared at node ${node}, and the other was created at node ${firstArrival.node} at ` +
+    formatTime(firstArrival.at);
 }
 
 function checkMajority(history: RingHistory): RingViolation | null {
@@ -121,7 +121,7 @@ function checkMajority(history: RingHistory): RingViolation | null {
 }
 
 /** Checks the token's arrivals after the faults have ended, and the nodes' final states. */
-function checkAlive(history: RingHistory): RingViolation | null {
+function checkLiveness(history: RingHistory): RingViolation | null {
   const finding = findNeedlessReplacement(history) ?? findUnstableToken(history) ??
     findDisagreement(history);
   return finding === null ? null : { property: "alive", ...finding };
@@ -149,18 +149,20 @@ function findNeedlessReplacement({ events, calm }: RingHistory): Finding | null 
 
 /** Finds a token that is missing, created late or replaced after the ring has settled. */
 function findUnstableToken({ events, settledAt, quietAt }: RingHistory): Finding | null {
-  let before: TokenArrived | null = null;
+  let previous: TokenArrived | null = null;
   let first: TokenArrived | null = null;
   for (const event of events) {
     if (event.event !== "arrived") continue;
     if (event.at < settledAt) {
-      if (before === null || event.epoch >= before.epoch) before = event;
+      if (previous === null || event.epoch >= previous.epoch) previous = event;
       continue;
     }
     first ??= event;
-    if (before !== null && first.epoch > before.epoch) {
+    if (previous !== null && first.epoch > previous.epoch) {
       const witness =
-        `the last token was seen at ${formatTime(before.at)}, and a new one was created only at ` +
+        `the last token was seen at ${
+          formatTime(previous.at)
+        }, and a new one was created only at ` +
         `${formatTime(first.at)}, long after the last fault`;
       return { witness };
     }
@@ -190,9 +192,9 @@ function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding
     if (state.isCutOff) {
       return { witness: `at the end, node ${node} reported no quorum` };
     }
-    if (!isSame(state, first!)) {
-      const witness = `at the end, node 0 had ${describe(first!)}, and node ${node} ${
-        describe(state)
+    if (!isSameState(state, first!)) {
+      const witness = `at the end, node 0 had ${describeState(first!)}, and node ${node} ${
+        describeState(state)
       }`;
       return { witness };
     }
@@ -200,12 +202,12 @@ function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding
   return null;
 }
 
-function isSame(one: RingNodeState, other: RingNodeState): boolean {
-  return one.epoch === other.epoch && one.view === other.view &&
-    one.members.every((node: ProcessId, index) => node === other.members[index]);
+function isSameState(a: RingNodeState, b: RingNodeState): boolean {
+  return a.epoch === b.epoch && a.view === b.view &&
+    a.members.every((node: ProcessId, index) => node === b.members[index]);
 }
 
-function describe({ epoch, view, members }: RingNodeState): string {
+function describeState({ epoch, view, members }: RingNodeState): string {
   return `epoch ${epoch} and view ${view} (${members.join(", ")})`;
 }
 
@@ -235,9 +237,9 @@ interface Waiter {
 }
 
 /**
- * Checks fairness. While a request waits, the token must not visit any node twice. Nor may a node
- * serve a request that was made after the token arrived, once it should have seen that others are
- * waiting.
+ * Checks fairness. While a request waits, the token must not visit any node twice. Also, once a
+ * node should know that others are waiting, it must not serve a local request that was made after
+ * the token arrived.
  */
 function checkRotation(history: RingHistory): RingViolation | null {
   const rotation = new RotationChecker(history);
@@ -259,26 +261,25 @@ class RotationChecker {
     this.#arrivedAt = new Array<number>(history.nodes).fill(-Infinity);
   }
 
-  /** Checks the next event. */
   check(event: RingEvent): Finding | null {
     switch (event.event) {
       case "asked":
-        this.#waiters.set(event.request, { asked: event, arrivals: this.#noArrivals() });
+        this.#waiters.set(event.request, { asked: event, arrivals: this.#zeroArrivalCounts() });
         return null;
       case "withdrawn":
         this.#waiters.delete(event.request);
         return null;
       case "granted":
-        return this.#granted(event);
+        return this.#checkGrant(event);
       case "arrived":
         this.#arrivedAt[event.node] = event.at;
-        return event.at < this.#history.settledAt ? null : this.#arrived(event.node, event.at);
+        return event.at < this.#history.settledAt ? null : this.#checkArrival(event.node, event.at);
       case "ended":
         return null;
     }
   }
 
-  #arrived(node: ProcessId, at: number): Finding | null {
+  #checkArrival(node: ProcessId, at: number): Finding | null {
     for (const { asked, arrivals } of this.#waiters.values()) {
       if (++arrivals[node]! < 2) continue;
       const witness =
@@ -289,7 +290,7 @@ class RotationChecker {
     return null;
   }
 
-  #granted({ request, node, at }: LockGranted): Finding | null {
+  #checkGrant({ request, node, at }: LockGranted): Finding | null {
     const { asked } = this.#waiters.get(request)!;
     this.#waiters.delete(request);
     if (asked.at <= this.#arrivedAt[node]!) return null;
@@ -304,12 +305,12 @@ class RotationChecker {
     return null;
   }
 
-  #noArrivals(): number[] {
+  #zeroArrivalCounts(): number[] {
     return new Array<number>(this.#history.nodes).fill(0);
   }
 }
 
-function checkPace(history: RingHistory): RingViolation | null {
+function checkLatencyBound(history: RingHistory): RingViolation | null {
   const finding = findDelay(history);
   return finding === null ? null : { property: "pace", ...finding };
 }

@@ -1,5 +1,3 @@
-/** The result type shared by the token ring's checkers. */
-
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ViolationLocation } from "../../history/violation_location.ts";
 

@@ -11,19 +11,19 @@ export function findDelay(history: RingHistory): Finding | null {
 }
 
 /**
- * On a healthy network, a request only waits for its `want` to arrive, for the token and a lease,
- * and for other users of the lock.
+ * Finds a request that waited too long. On a healthy network, a request only waits for its `want`
+ * to arrive, for the token and a lease, and for other users of the lock.
  */
 function findLongWait({ events, settledAt, bounds }: RingHistory): Finding | null {
   const { noticeMs, hopMs, grantMs } = bounds;
   for (const wait of lockWaits(events, settledAt)) {
     const limitMs = noticeMs + wait.hops * hopMs + (wait.grants + 1) * grantMs;
-    if (wait.idleMs > limitMs) return findingAt(wait.asked, describe(wait, limitMs));
+    if (wait.idleMs > limitMs) return findingAt(wait.asked, describeLongWait(wait, limitMs));
   }
   return null;
 }
 
-function describe({ asked, idleMs }: LockWait, limitMs: number): string {
+function describeLongWait({ asked, idleMs }: LockWait, limitMs: number): string {
   return `node ${asked.node} asked for the lock at ${formatTime(asked.at)} and waited for ` +
     `${formatTime(idleMs)} while it was free; the network explains only ${formatTime(limitMs)}`;
 }
@@ -32,20 +32,20 @@ function describe({ asked, idleMs }: LockWait, limitMs: number): string {
 function findSlowRecovery({ events, crashes, bounds: { repairMs } }: RingHistory): Finding | null {
   for (const { node, at, calmUntil } of crashes) {
     if (calmUntil < at + repairMs) continue;
-    const next = events.find((event) => event.event === "arrived" && event.at > at);
-    if (next !== undefined && next.at <= at + repairMs) continue;
-    const until = next === undefined ? "the end" : formatTime(next.at);
+    const nextArrival = events.find((event) => event.event === "arrived" && event.at > at);
+    if (nextArrival !== undefined && nextArrival.at <= at + repairMs) continue;
+    const replacedAtText = nextArrival === undefined ? "the end" : formatTime(nextArrival.at);
     const witness =
       `node ${node} crashed with the token at ${formatTime(at)}, and it wasn't replaced until ` +
-      `${until}, although there was no other fault`;
+      `${replacedAtText}, although there was no other fault`;
     return findingAt({ node, at }, witness);
   }
   return null;
 }
 
 /**
- * Finds epochs that advance too fast. Candidates that don't back off use up epochs, and no winner
- * lasts.
+ * Finds epochs that advance too fast. Candidates that don't back off use up epochs and keep
+ * superseding the winner.
  */
 function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory): Finding | null {
   if (campaigns === undefined) return null;
@@ -57,11 +57,11 @@ function findElectionStorm({ nodes, events, bounds: { campaigns } }: RingHistory
     epoch = event.epoch;
     tokensCreated++;
     // The sender and the receiver of a superseded token may campaign without backing off.
-    const asked = 2 * tokensCreated + processes + nodes * event.at / pauseMs;
-    if (epoch <= asked) continue;
+    const maxEpoch = 2 * tokensCreated + processes + nodes * event.at / pauseMs;
+    if (epoch <= maxEpoch) continue;
     const witness =
       `a token of epoch ${epoch} arrived at node ${event.node} at ${formatTime(event.at)}, but ` +
-      `candidates that back off can't have asked for more than ${Math.floor(asked)} epochs by ` +
+      `candidates that back off can't have asked for more than ${Math.floor(maxEpoch)} epochs by ` +
       "then";
     return findingAt(event, witness);
   }

@@ -18,26 +18,26 @@ import { type Finding, findingAt } from "./finding.ts";
  */
 export function findDisruption({ events, persistentFault }: RingHistory): Finding | null {
   if (persistentFault === undefined) return null;
-  return findBlocked(events, persistentFault) ?? findLostToken(events, persistentFault) ??
+  return findStarvedRequest(events, persistentFault) ?? findLostToken(events, persistentFault) ??
     findWrongQuorum(persistentFault);
 }
 
 /** Finds a request in the majority that waited too long while the lock was free. */
-function findBlocked(events: readonly RingEvent[], fault: PersistentFault): Finding | null {
+function findStarvedRequest(events: readonly RingEvent[], fault: PersistentFault): Finding | null {
   const { since, until, healthy, waitMs } = fault;
   const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
-  const uses = new Set<number>();
-  let countedTo = since;
-  const countTo = (at: Millis) => {
-    const idleMs = uses.size === 0 ? Math.max(0, at - countedTo) : 0;
-    countedTo = Math.max(countedTo, at);
+  const activeGrants = new Set<number>();
+  let countedUntil = since;
+  const countIdleTimeUntil = (at: Millis) => {
+    const idleMs = activeGrants.size === 0 ? Math.max(0, at - countedUntil) : 0;
+    countedUntil = Math.max(countedUntil, at);
     for (const wait of waiting.values()) {
       wait.idleMs += idleMs;
       if (wait.idleMs <= waitMs) continue;
       const witness =
         `node ${wait.asked.node} asked for the lock at ${formatTime(wait.asked.at)} and was ` +
         `still waiting at ${formatTime(at)}, although the lock was free and nodes ` +
-        `${healthy.toSorted((one, other) => one - other).join(", ")} could reach each other`;
+        `${healthy.toSorted((a, b) => a - b).join(", ")} could reach each other`;
       return findingAt(wait.asked, witness);
     }
     return null;
@@ -45,19 +45,19 @@ function findBlocked(events: readonly RingEvent[], fault: PersistentFault): Find
   for (const event of events) {
     if (event.at > until) break;
     if (event.event === "arrived") continue;
-    const finding = countTo(event.at);
+    const finding = countIdleTimeUntil(event.at);
     if (finding !== null) return finding;
     if (event.event !== "asked") waiting.delete(event.request);
     else if (healthy.includes(event.node)) waiting.set(event.request, { asked: event, idleMs: 0 });
-    if (event.event === "granted") uses.add(event.request);
-    if (event.event === "ended") uses.delete(event.request);
+    if (event.event === "granted") activeGrants.add(event.request);
+    if (event.event === "ended") activeGrants.delete(event.request);
   }
-  return countTo(until);
+  return countIdleTimeUntil(until);
 }
 
 /**
- * Finds a replaced token. By now each node has found out which members answer, so no token should
- * be sent over a broken link.
+ * Finds a token that was replaced during the fault. The fault has lasted long enough for each node
+ * to know which members answer, so no token should be sent over a broken link.
  */
 function findLostToken(
   events: readonly RingEvent[],
@@ -77,7 +77,7 @@ function findLostToken(
 }
 
 function findWrongQuorum({ until, hasQuorum, reportsQuorum }: PersistentFault): Finding | null {
-  const node = hasQuorum.findIndex((has, node) => has !== reportsQuorum[node]);
+  const node = hasQuorum.findIndex((expected, node) => expected !== reportsQuorum[node]);
   if (node < 0) return null;
   const witness =
     `at ${formatTime(until)} node ${node} reported ${hasQuorum[node] ? "no" : "a"} quorum, ` +

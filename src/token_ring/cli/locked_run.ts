@@ -17,7 +17,7 @@ import { describeNoQuorum } from "./tokenring_output.ts";
 const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 
 /** The delay before a new request after the node has exited. */
-const RETRY_MS = 20;
+const RETRY_DELAY_MS = 20;
 
 export interface LockedRunOptions {
   /** Prepared, but not started. */
@@ -50,7 +50,7 @@ export type LockedRunResult =
  */
 const TRY_TIMEOUT_MS = 5000;
 
-const NO_ANSWER: LockedRunResult = {
+const NO_ANSWER_RESULT: LockedRunResult = {
   type: "failed",
   reason: "didn't get the lock within 5 s, and no holder is known",
   code: 1,
@@ -61,14 +61,14 @@ type AttemptResult = LockedRunResult | { readonly type: "again" };
 
 export class LockedRun {
   readonly #options: LockedRunOptions;
-  readonly #stop = Promise.withResolvers<LockedRunResult>();
+  readonly #interruption = Promise.withResolvers<LockedRunResult>();
   /**
-   * Whether the command was started. After that, only the command ends the run, unless it turns out
-   * never to have run.
+   * Whether the command was started. From then on, timeouts and signals no longer end the run,
+   * unless the command turns out never to have run.
    */
   #isStarted = false;
-  /** What is blocking the request, if known. */
-  #blocker = "";
+  /** Why the request is still waiting; empty if unknown. */
+  #waitReason = "";
 
   constructor(options: LockedRunOptions) {
     this.#options = options;
@@ -78,18 +78,21 @@ export class LockedRun {
     const { signals, timeoutMs, terminal, isTry } = this.#options;
     const timers = [
       new AwakeTimer(timeoutMs, () => {
-        this.#stop.resolve({ type: "timeout", reason: this.#blocker });
+        this.#interruption.resolve({ type: "timeout", reason: this.#waitReason });
       }),
-      new AwakeTimer(isTry ? TRY_TIMEOUT_MS : Infinity, () => this.#stop.resolve(NO_ANSWER)),
+      new AwakeTimer(
+        isTry ? TRY_TIMEOUT_MS : Infinity,
+        () => this.#interruption.resolve(NO_ANSWER_RESULT),
+      ),
     ];
-    void signals.untilStopped().then(() => this.#stop.resolve({ type: "stopped" }));
+    void signals.untilStopped().then(() => this.#interruption.resolve({ type: "stopped" }));
     try {
       for (;;) {
-        const entry = await this.#enter();
+        const entry = await this.#connect();
         if ("type" in entry) return entry;
-        const end = await this.#attempt(entry);
-        if (end.type !== "again") return end;
-        await pause(RETRY_MS * (1 + Math.random()));
+        const result = await this.#attempt(entry);
+        if (result.type !== "again") return result;
+        await pause(RETRY_DELAY_MS * (1 + Math.random()));
       }
     } finally {
       for (const timer of timers) timer.stop();
@@ -97,11 +100,11 @@ export class LockedRun {
     }
   }
 
-  /** Gets access to the lock, unless the run is stopped first. */
-  async #enter(): Promise<RingEntry | LockedRunResult> {
-    const entering = this.#options.enter();
-    const entry = await Promise.race([entering, this.#stop.promise]);
-    if ("type" in entry) entering.then((late) => late.leave(null), () => {});
+  /** Connects to a node or starts one, unless the run is stopped first. */
+  async #connect(): Promise<RingEntry | LockedRunResult> {
+    const connecting = this.#options.enter();
+    const entry = await Promise.race([connecting, this.#interruption.promise]);
+    if ("type" in entry) connecting.then((lateEntry) => lateEntry.leave(null), () => {});
     return entry;
   }
 
@@ -110,9 +113,9 @@ export class LockedRun {
     this.#isStarted = false;
     const attempt = Promise.withResolvers<AttemptResult>();
     using forwarding = new DisposableStack();
-    const handle = entry.lock(this.#listener(attempt.resolve, forwarding));
-    void this.#stop.promise.then((end) => {
-      if (!this.#isStarted) attempt.resolve(end);
+    const handle = entry.lock(this.#createListener(attempt.resolve, forwarding));
+    void this.#interruption.promise.then((result) => {
+      if (!this.#isStarted) attempt.resolve(result);
     });
     try {
       return await attempt.promise;
@@ -122,7 +125,7 @@ export class LockedRun {
   }
 
   /** Forwards signals to the command from now on. */
-  #onLaunched(forwarding: DisposableStack): void {
+  #wasLaunched(forwarding: DisposableStack): void {
     const { command, terminal, signals } = this.#options;
     terminal.progress("");
     forwardSignals(command, forwarding);
@@ -152,7 +155,10 @@ export class LockedRun {
     }
   }
 
-  #listener(end: (end: AttemptResult) => void, forwarding: DisposableStack): LockListener {
+  #createListener(
+    result: (result: AttemptResult) => void,
+    forwarding: DisposableStack,
+  ): LockListener {
     const { command, terminal, isTry, signals } = this.#options;
     let lost: string | null = null;
     return {
@@ -160,41 +166,41 @@ export class LockedRun {
         if (signals.stop.aborted) return;
         const now = performance.now();
         // This process was suspended, and the lease has already expired.
-        if (until <= now) return end({ type: "again" });
+        if (until <= now) return result({ type: "again" });
         this.#isStarted = true;
         command.start({ fence, remainingMs: until - now, countedFrom: now });
-        void command.launched.then((onLaunched) => onLaunched && this.#onLaunched(forwarding));
-        this.#waitForCommand(command, () => lost).then(end);
+        void command.launched.then((wasLaunched) => wasLaunched && this.#wasLaunched(forwarding));
+        this.#waitForCommand(command, () => lost).then(result);
       },
       extended: (until) => {
         const now = performance.now();
         if (this.#isStarted) command.extend(until - now, now);
       },
-      lost: (why) => {
-        if (!this.#isStarted) return end({ type: "again" });
-        lost = why;
+      lost: (reason) => {
+        if (!this.#isStarted) return result({ type: "again" });
+        lost = reason;
         command.lose();
       },
-      refused: (why) => {
-        if (!this.#isStarted) end({ type: "failed", reason: why, code: 1 });
+      refused: (reason) => {
+        if (!this.#isStarted) result({ type: "failed", reason, code: 1 });
       },
-      unanswered: (why) => {
-        this.#blocker = why;
-        terminal.warn(why);
+      unanswered: (reason) => {
+        this.#waitReason = reason;
+        terminal.warn(reason);
       },
       busy: (holder, fence) => {
         if (this.#isStarted) return;
-        if (isTry) return end({ type: "busy", holder, fence });
-        this.#blocker = `${printable(holder)} has it (fence ${fence})`;
-        terminal.progress(`Waiting for the lock: ${this.#blocker}`);
+        if (isTry) return result({ type: "busy", holder, fence });
+        this.#waitReason = `${printable(holder)} has it (fence ${fence})`;
+        terminal.progress(`Waiting for the lock: ${this.#waitReason}`);
       },
       quorum: (hasQuorum, reached, machines, waitsFor) => {
-        const blocker = hasQuorum ? "" : describeNoQuorum(reached, machines, waitsFor);
-        if (blocker === this.#blocker || this.#isStarted) return;
-        this.#blocker = blocker;
+        const waitReason = hasQuorum ? "" : describeNoQuorum(reached, machines, waitsFor);
+        if (waitReason === this.#waitReason || this.#isStarted) return;
+        this.#waitReason = waitReason;
         if (hasQuorum) return;
-        if (isTry) end({ type: "failed", reason: blocker, code: 1 });
-        else terminal.warn(blocker);
+        if (isTry) result({ type: "failed", reason: waitReason, code: 1 });
+        else terminal.warn(waitReason);
       },
     };
   }

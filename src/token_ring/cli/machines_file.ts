@@ -68,11 +68,11 @@ export function resolveNext(
  * The other nodes only have their files to find this node, so `--advertise` must agree with the
  * file.
  *
- * @throws {UsageError} if it doesn't.
+ * @throws {UsageError} if `--advertise` disagrees with the file.
  */
 export async function resolveListenAddress(
   options: { readonly listen: Address | undefined; readonly advertise: Address | undefined },
-  own: RingMachine,
+  ownMachine: RingMachine,
   terminal: Pick<Terminal, "warn">,
 ): Promise<Address | undefined> {
   const { listen, advertise } = options;
@@ -80,17 +80,19 @@ export async function resolveListenAddress(
     throw new UsageError("--listen: a node needs a fixed port, since the others' files name it");
   }
   if (advertise === undefined) return listen;
-  const { name, address: listed } = own;
-  const address = { host: advertise.host, port: advertise.port || (listen ?? listed).port };
-  const [advertised, line] = toLines([{ name, address }]).concat(toLines([own]));
-  if (advertised === line) return listen;
+  const { name, address: listedAddress } = ownMachine;
+  const address = { host: advertise.host, port: advertise.port || (listen ?? listedAddress).port };
+  const [advertisedLine, listedLine] = toLines([{ name, address }]).concat(toLines([ownMachine]));
+  if (advertisedLine === listedLine) return listen;
   const mismatch =
-    `--advertise: the other nodes look for ${name} at ${formatAddress(listed)}, as ` +
+    `--advertise: the other nodes look for ${name} at ${formatAddress(listedAddress)}, as ` +
     `the machines file says, not at ${formatAddress(address)}`;
-  if (address.port !== listed.port || isIP(listed.host) !== 0) throw new UsageError(mismatch);
+  if (address.port !== listedAddress.port || isIP(listedAddress.host) !== 0) {
+    throw new UsageError(mismatch);
+  }
   // Only warn, since the host name may be about to resolve to this address.
   const [listedHosts, hosts] = await Promise.all(
-    [listed, address].map(({ host }) => resolveAll(host).catch((): readonly string[] => [])),
+    [listedAddress, address].map(({ host }) => resolveAll(host).catch((): readonly string[] => [])),
   );
   if (!hosts!.some((host) => listedHosts!.includes(host))) terminal.warn(mismatch);
   return listen;

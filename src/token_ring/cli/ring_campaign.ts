@@ -62,7 +62,7 @@ export function planRingCampaign(options: SimulateTokenringOptions): CampaignPla
     },
     simulate: (run) => new RingSimulation(run),
     check: (_, result) => ({ violations: findRingViolations(result), notDemanded: [] }),
-    writeArtifacts: (kept, terminal) => reportCampaign(kept, RING_REPORTER, terminal),
+    writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, RING_REPORTER, terminal),
     zeroCounts: noRingFaultCounts(),
     rows: (counts) => [
       ["grants of the lock", counts.grants],

@@ -1,5 +1,3 @@
-/** The metrics of a node of a token ring. */
-
 import { TRAFFIC_METRICS } from "../../cli/common_metrics.ts";
 import { counter, gauge, type Metrics } from "../../os/metrics.ts";
 import type { RingStats } from "../host/ring_node.ts";

@@ -94,10 +94,10 @@ async function openNode(
   output: TokenringOutput,
   stop: AbortSignal,
 ): Promise<[RingNode, (listener: (event: RingEvent) => void) => void] | null> {
-  const early: RingEvent[] = [];
+  const bufferedEvents: RingEvent[] = [];
   let onEvent = (event: RingEvent): void => {
     if (event.type === "warning") output.report(event, false);
-    else early.push(event);
+    else bufferedEvents.push(event);
   };
   const options = {
     machines,
@@ -116,7 +116,7 @@ async function openNode(
   if (node === null) return null;
   return [node, (listener) => {
     onEvent = listener;
-    for (const event of early) listener(event);
+    for (const event of bufferedEvents) listener(event);
   }];
 }
 
@@ -135,22 +135,24 @@ async function choosePosition(
     return { self, next: resolveNext({ next, path, self }, machines) };
   }
   const names = machines.map((machine) => machine.name);
-  const accept = (answer: string, choice: readonly string[]) => {
-    if (choice.includes(answer)) return names.indexOf(answer);
-    throw new UsageError(`one of ${nameList(choice)}`);
+  const parseChoice = (answer: string, choices: readonly string[]) => {
+    if (choices.includes(answer)) return names.indexOf(answer);
+    throw new UsageError(`one of ${nameList(choices)}`);
   };
-  const self = await prompt.ask("Your name?", (answer) => accept(answer, names));
+  const self = await prompt.ask("Your name?", (answer) => parseChoice(answer, names));
   if (self === null) return null;
   if (next !== undefined || machines.length === 1) {
     return { self, next: resolveNext({ next, path, self }, machines) };
   }
-  const following = (self + 1) % machines.length;
-  const others = names.toSpliced(self, 1);
-  const chosen = await prompt.ask(
-    `Pass the token to whom? [${names[following]}]`,
-    (answer) => answer === "" ? following : accept(answer, others),
+  const defaultNext = (self + 1) % machines.length;
+  const otherNames = names.toSpliced(self, 1);
+  const chosenNext = await prompt.ask(
+    `Pass the token to whom? [${names[defaultNext]}]`,
+    (answer) => answer === "" ? defaultNext : parseChoice(answer, otherNames),
   );
-  return chosen === null ? null : { self, next: chosen === following ? null : chosen };
+  return chosenNext === null
+    ? null
+    : { self, next: chosenNext === defaultNext ? null : chosenNext };
 }
 
 /** Prints the status of the running node. Returns the exit code. */

@@ -37,24 +37,24 @@ export async function runTokenringAction(
   using signals = catchSignals();
   // Closing the connection cancels a lock request.
   const client = await RingClient.connect(node);
-  const stopped = Promise.withResolvers<number>();
-  let blocker = "";
+  const interruption = Promise.withResolvers<number>();
+  let waitReasonSuffix = "";
   const timer = new AwakeTimer(timeout ?? Infinity, () => {
-    output.refuse(command, `timed out while waiting for the lock${blocker}`);
-    stopped.resolve(EXIT_TIMEOUT);
+    output.refuse(command, `timed out while waiting for the lock${waitReasonSuffix}`);
+    interruption.resolve(EXIT_TIMEOUT);
   });
-  void signals.untilStopped().then(() => stopped.resolve(signals.exitCode(1)));
-  const completed = client.command(command, {
+  void signals.untilStopped().then(() => interruption.resolve(signals.exitCode(1)));
+  const completion = client.command(command, {
     busy(holder, fence) {
       const summary = `${printable(holder)} has the lock (fence ${fence})`;
-      blocker = `: ${summary}`;
-      if (!options.try) return terminal.progress(`Waiting for the lock${blocker}`);
+      waitReasonSuffix = `: ${summary}`;
+      if (!options.try) return terminal.progress(`Waiting for the lock${waitReasonSuffix}`);
       output.refuse(command, summary);
-      stopped.resolve(EXIT_BUSY);
+      interruption.resolve(EXIT_BUSY);
     },
     quorum(hasQuorum, reached, machines, waitsFor) {
       const noQuorum = describeNoQuorum(reached, machines, waitsFor);
-      blocker = hasQuorum ? "" : `: ${noQuorum}`;
+      waitReasonSuffix = hasQuorum ? "" : `: ${noQuorum}`;
       if (!hasQuorum) terminal.warn(noQuorum);
     },
   }).then(({ isDone, summary, fence }) => {
@@ -64,9 +64,9 @@ export async function runTokenringAction(
     else output.locked(fence);
     return isDone ? 0 : 1;
   });
-  completed.catch(() => {}); // After a timeout or a signal, the error no longer matters.
+  completion.catch(() => {}); // After a timeout or a signal, the error no longer matters.
   try {
-    return await Promise.race([completed, stopped.promise]);
+    return await Promise.race([completion, interruption.promise]);
   } finally {
     timer.stop();
     terminal.progress("");

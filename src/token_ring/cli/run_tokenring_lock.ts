@@ -33,7 +33,7 @@ export async function runTokenringLock(
 ): Promise<number> {
   checkEnvironmentIsInheritable();
   const node = await loadNodeOptions(options, terminal);
-  const command = await prepare(options, terminal);
+  const command = await prepareCommand(options, terminal);
   if (typeof command === "number") return command;
   try {
     using signals = catchSignals();
@@ -45,8 +45,8 @@ export async function runTokenringLock(
       timeoutMs: options.timeout ?? Infinity,
       enter: () => enterRing(node),
     });
-    const end = await run.run();
-    return end.type === "stopped" ? signals.exitCode(1) : report(end, terminal);
+    const result = await run.run();
+    return result.type === "stopped" ? signals.exitCode(1) : reportResult(result, terminal);
   } catch (error) {
     return reportFailure(error, terminal);
   } finally {
@@ -77,7 +77,7 @@ async function loadNodeOptions(
   };
 }
 
-async function prepare(
+async function prepareCommand(
   { command: [command, ...args] }: TokenringOptions,
   terminal: Terminal,
 ): Promise<GuardedCommand | number> {
@@ -94,23 +94,26 @@ function reportFailure(error: unknown, terminal: Terminal): number {
   return error.exitCode;
 }
 
-function report(end: Exclude<LockedRunResult, { type: "stopped" }>, terminal: Terminal): number {
-  switch (end.type) {
+function reportResult(
+  result: Exclude<LockedRunResult, { type: "stopped" }>,
+  terminal: Terminal,
+): number {
+  switch (result.type) {
     case "ended":
-      return end.code;
+      return result.code;
     case "lost":
-      terminal.error(`the lock was lost while the command ran: ${end.reason}`);
+      terminal.error(`the lock was lost while the command ran: ${result.reason}`);
       return EXIT_LOST;
     case "busy":
-      terminal.error(`${printable(end.holder)} has the lock (fence ${end.fence})`);
+      terminal.error(`${printable(result.holder)} has the lock (fence ${result.fence})`);
       return EXIT_BUSY;
     case "timeout":
       terminal.error(
-        `timed out while waiting for the lock${end.reason === "" ? "" : `: ${end.reason}`}`,
+        `timed out while waiting for the lock${result.reason === "" ? "" : `: ${result.reason}`}`,
       );
       return EXIT_TIMEOUT;
     case "failed":
-      terminal.error(end.reason);
-      return end.code;
+      terminal.error(result.reason);
+      return result.code;
   }
 }

@@ -51,15 +51,18 @@ export const command: Command<TokenringOptions> = {
   },
   check(options, args) {
     const { action, command, start, json, metrics } = options;
-    // An empty variable in a script must not turn this into a plain `lock`, which keeps the lock.
-    const isMissing = command.length === 0 ? args.includes("--") : command[0] === "";
-    if (action === "lock" && isMissing) {
+    // An empty variable in a script must not turn `lock -- COMMAND` into a bare `lock`, which never
+    // releases the lock.
+    const isCommandMissing = command.length === 0 ? args.includes("--") : command[0] === "";
+    if (action === "lock" && isCommandMissing) {
       throw new UsageError("COMMAND is missing: lock -- COMMAND");
     }
-    const stray = action === "lock" ? findStrayArgument(command, args) : undefined;
-    if (stray !== undefined) {
+    const strayArgument = action === "lock" ? findStrayArgument(command, args) : undefined;
+    if (strayArgument !== undefined) {
       throw new UsageError(
-        `unexpected ${quote(stray)} before --: a ring has one lock, which has no name. For ` +
+        `unexpected ${
+          quote(strayArgument)
+        } before --: a ring has one lock, which has no name. For ` +
           "separate locks, use one machines file for each, with different ports",
       );
     }

@@ -21,34 +21,34 @@ const FLUSH_INTERVAL_MS = 20;
 export class TokenringOutput extends SessionOutput implements Disposable {
   #flushedAt = -Infinity;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
-  #tokenAt = -Infinity;
+  #tokenPrintedAt = -Infinity;
 
   /** Prints the node's address, and how to start the ring. */
   listening(address: Address, machines: number, isStarted: boolean): void {
-    const formatted = formatAddress(address);
-    this.event({ event: "listening", address: formatted, name: this.self, machines });
+    const formattedAddress = formatAddress(address);
+    this.event({ event: "listening", address: formattedAddress, name: this.self, machines });
     const ring = machines === 1 ? "a ring of one" : `one of ${machines} machines`;
     const hint = isStarted
       ? "the ring has been started before"
       : "to begin, type start at one of them";
-    this.notice(`${this.self} at ${formatted}, ${ring}: ${hint}`);
+    this.notice(`${this.self} at ${formattedAddress}, ${ring}: ${hint}`);
   }
 
   /**
-   * Reports an event. With `isWaiting`, the user is waiting for the lock, and `locked` reports the
-   * grant.
+   * Prints an event. If `isWaiting`, this node isn't announced as the holder, since `locked` prints
+   * the grant.
    */
   report(event: RingEvent, isWaiting: boolean): void {
     switch (event.type) {
       case "token":
-        return this.#token(event.value, event.epoch);
+        return this.#printToken(event.value, event.epoch);
       case "view":
         this.event({ event: "view", number: event.number, members: event.members });
         return this.notice(`In the ring: ${nameList(event.members)}`);
       case "holder":
-        return this.#holder(event.name, event.fence, isWaiting && event.name === this.self);
+        return this.#printHolder(event.name, event.fence, isWaiting && event.name === this.self);
       case "quorum":
-        return this.#quorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
+        return this.#printQuorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
       case "warning":
         this.event({ event: "warning", reason: event.reason });
         return this.terminal.warn(event.reason);
@@ -89,29 +89,29 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.flush();
   }
 
-  #token(value: number, epoch: number): void {
+  #printToken(value: number, epoch: number): void {
     const now = performance.now();
     if (this.terminal.json) {
       this.lines.text(`{"event":"token","value":${value},"epoch":${epoch}}\n`);
       if (now - this.#flushedAt >= FLUSH_INTERVAL_MS) this.flush();
       else this.#flushTimer ??= setTimeout(() => this.flush(), FLUSH_INTERVAL_MS);
-    } else if (now - this.#tokenAt >= TOKEN_PRINT_INTERVAL_MS) {
-      this.#tokenAt = now;
+    } else if (now - this.#tokenPrintedAt >= TOKEN_PRINT_INTERVAL_MS) {
+      this.#tokenPrintedAt = now;
       this.terminal.result(`Token ${value} ${this.terminal.dim(`(epoch ${epoch})`)}`);
     }
   }
 
-  #holder(name: string | null, fence: number | null, isUser: boolean): void {
+  #printHolder(name: string | null, fence: number | null, isUser: boolean): void {
     this.event({ event: "holder", name, fence });
     if (name === null) this.notice("The lock is free");
     else if (!isUser) this.notice(`${name} has the lock (fence ${fence})`);
   }
 
-  #quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
+  #printQuorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     const needed = majority(machines);
     this.event({ event: "quorum", quorum: hasQuorum, reached, needed, machines });
     if (hasQuorum) this.notice(`A majority answers: ${reached} of ${machines} machines`);
-    // A wait for a list change has a separate warning.
+    // If the node is waiting for a list change, a separate warning says so.
     else if (waitsFor === undefined) this.terminal.warn(describeNoQuorum(reached, machines));
   }
 
@@ -126,10 +126,8 @@ export class TokenringOutput extends SessionOutput implements Disposable {
 /** Describes why this node can't get the lock. */
 export function describeNoQuorum(reached: number, machines: number, waitsFor?: string): string {
   if (waitsFor !== undefined) return `no quorum: ${waitsFor}`;
-  const answer = reached === 1 ? "answers" : "answer";
-  return `no quorum: only ${reached} of ${machines} machines ${answer}; ${
-    majority(machines)
-  } are ` +
+  const verb = reached === 1 ? "answers" : "answer";
+  return `no quorum: only ${reached} of ${machines} machines ${verb}; ${majority(machines)} are ` +
     "needed, so this node is not granted the lock";
 }
 
@@ -137,11 +135,11 @@ export function describeNoQuorum(reached: number, machines: number, waitsFor?: s
 export function describeStatus(status: RingNodeStatus, state: string | null): string {
   const { node, isStarted, epoch, value, view, holder, fence, hasQuorum, reached, machines } =
     status;
-  const own = state === null ? node : `${node} is ${state}`;
-  const refused = describeRefusals(status.refused);
-  if (status.waitsFor !== undefined) return `${own}: ${status.waitsFor}`;
+  const subject = state === null ? node : `${node} is ${state}`;
+  const refusalsText = describeRefusals(status.refused);
+  if (status.waitsFor !== undefined) return `${subject}: ${status.waitsFor}`;
   if (!isStarted) {
-    return `${own}: no token is known yet${refused === null ? "" : `; ${refused}`}`;
+    return `${subject}: no token is known yet${refusalsText === null ? "" : `; ${refusalsText}`}`;
   }
   const parts = [
     epoch === 0 ? "the token hasn't been seen yet" : `token ${value} of epoch ${epoch}`,
@@ -152,8 +150,8 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
   if (hasQuorum === false) parts.push(describeNoQuorum(reached, machines));
   if (status.waiting > 0) parts.push(`waiting here: ${status.waiting}`);
   if (status.malformed > 0) parts.push(`malformed datagrams: ${status.malformed}`);
-  if (refused !== null) parts.push(refused);
-  return `${own}: ${parts.join("; ")}`;
+  if (refusalsText !== null) parts.push(refusalsText);
+  return `${subject}: ${parts.join("; ")}`;
 }
 
 function majority(machines: number): number {

@@ -1,6 +1,6 @@
 /**
- * The command session of a token ring node. It runs the commands typed or read from stdin, and
- * answers each once.
+ * The command session of a token ring node: runs the commands from stdin, and prints one answer for
+ * each.
  */
 
 import { SessionCommands } from "../../cli/terminal/session_commands.ts";
@@ -38,8 +38,7 @@ export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new Session
   quit: { does: "pass the token on and leave the ring", run: (session) => session.goodbye() },
 }, { ignoresCase: true });
 
-/** The answer to each successful command. */
-const SUMMARIES: Readonly<Record<RingCommand, string>> = {
+const SUCCESS_MESSAGES: Readonly<Record<RingCommand, string>> = {
   start: "the token will be created as soon as a majority agrees",
   lock: "waiting for the token",
   unlock: "the lock is released",
@@ -48,7 +47,7 @@ const SUMMARIES: Readonly<Record<RingCommand, string>> = {
 export class TokenringSession implements LockListener, CommandHandler {
   readonly output: TokenringOutput;
   readonly #node: RingPort;
-  readonly #quit = Promise.withResolvers<void>();
+  readonly #quitResolvers = Promise.withResolvers<void>();
   #state: RingState = "unstarted";
   #handle: LockHandle | null = null;
   /**
@@ -63,7 +62,7 @@ export class TokenringSession implements LockListener, CommandHandler {
 
   /** Resolves after `quit`. */
   get quit(): Promise<void> {
-    return this.#quit.promise;
+    return this.#quitResolvers.promise;
   }
 
   /** Whether the user has the lock, waits for it, or neither. */
@@ -83,32 +82,32 @@ export class TokenringSession implements LockListener, CommandHandler {
 
   /** Runs a command according to the state table. */
   runCommand(command: RingCommand): void {
-    const before = this.state;
-    const outcome = this.#transition(command, before);
+    const previousState = this.state;
+    const outcome = this.#transition(command, previousState);
     if ("refused" in outcome) {
-      return this.output.refuse(command, this.#explain(command, outcome.refused));
+      return this.output.refuse(command, this.#explainRefusal(command, outcome.refused));
     }
     this.#state = outcome.leadsTo;
-    const summary = summarize(command, before);
+    const summary = successMessage(command, previousState);
     // Answer first, because the command may take effect immediately.
     this.output.ok(command, summary);
     if (command === "start") this.#node.start();
     else if (command === "lock") this.#handle = this.#node.lock(this);
-    else this.#unlock(before);
+    else this.#unlock(previousState);
   }
 
   /** Runs a command from another terminal. It is also shown here, unless it is refused. */
   execute(command: RingCommand, requester: CommandListener): () => void {
-    const before = this.state;
-    const outcome = this.#transition(command, before);
+    const previousState = this.state;
+    const outcome = this.#transition(command, previousState);
     if ("refused" in outcome) {
-      requester.refused(this.#explain(command, outcome.refused));
+      requester.refused(this.#explainRefusal(command, outcome.refused));
       return () => {};
     }
     this.output.relayed(command);
     if (command === "lock") this.#requester = requester;
     this.runCommand(command);
-    if (command !== "lock") requester.done(summarize(command, before), null);
+    if (command !== "lock") requester.done(successMessage(command, previousState), null);
     return () => {
       if (this.#requester === requester) this.runCommand("unlock");
     };
@@ -121,7 +120,7 @@ export class TokenringSession implements LockListener, CommandHandler {
   /** Resolves {@linkcode quit}, so that the node is closed. */
   goodbye(): void {
     this.output.ok("quit", "goodbye");
-    this.#quit.resolve();
+    this.#quitResolvers.resolve();
   }
 
   /** Releases the lock, because the node is about to leave. */
@@ -135,7 +134,7 @@ export class TokenringSession implements LockListener, CommandHandler {
   granted(fence: number): void {
     this.#state = afterEvent(this.#state, "granted");
     this.output.locked(fence);
-    this.#requester?.done(SUMMARIES.lock, fence);
+    this.#requester?.done(SUCCESS_MESSAGES.lock, fence);
   }
 
   extended(): void {
@@ -147,7 +146,7 @@ export class TokenringSession implements LockListener, CommandHandler {
     this.#state = afterEvent(state, "lost");
     this.#handle = null;
     this.output.lost(reason);
-    this.#dismiss(reason);
+    this.#dismissRequester(reason);
   }
 
   refused(reason: string): void {
@@ -165,33 +164,33 @@ export class TokenringSession implements LockListener, CommandHandler {
   }
 
   #transition(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {
-    const isHarmless = command === "start" && state !== "unstarted" && this.#node.expectsStart;
-    return isHarmless ? { leadsTo: state } : RING_COMMAND_TABLE[state][command];
+    const isExpectedStart = command === "start" && state !== "unstarted" && this.#node.expectsStart;
+    return isExpectedStart ? { leadsTo: state } : RING_COMMAND_TABLE[state][command];
   }
 
-  #unlock(before: RingState, reason = "unlock was entered at the node"): void {
+  #unlock(previousState: RingState, reason = "unlock was entered at the node"): void {
     // Report the release first, so that it is printed before the next holder.
-    if (before === "holding") this.output.unlocked();
+    if (previousState === "holding") this.output.unlocked();
     void this.#handle?.unlock();
     this.#handle = null;
-    this.#dismiss(reason);
+    this.#dismissRequester(reason);
   }
 
   /** Completes the reason for a refusal, since another client of this node may hold the lock. */
-  #explain(command: RingCommand, reason: string): string {
+  #explainRefusal(command: RingCommand, reason: string): string {
     const { holder, node } = this.#node.status;
-    const isElsewhere = command !== "start" && holder === node && this.#state !== "holding";
-    return isElsewhere ? `${reason}: a lock -- COMMAND has it until it ends` : reason;
+    const isHeldByOtherClient = command !== "start" && holder === node && this.#state !== "holding";
+    return isHeldByOtherClient ? `${reason}: a lock -- COMMAND has it until it ends` : reason;
   }
 
-  #dismiss(reason: string): void {
+  #dismissRequester(reason: string): void {
     this.#requester?.refused(reason);
     this.#requester = null;
   }
 }
 
-function summarize(command: RingCommand, before: RingState): string {
-  return command === "unlock" && before === "waiting"
+function successMessage(command: RingCommand, previousState: RingState): string {
+  return command === "unlock" && previousState === "waiting"
     ? "you are no longer waiting for it"
-    : SUMMARIES[command];
+    : SUCCESS_MESSAGES[command];
 }

@@ -20,7 +20,9 @@ export type RingCommandRow = Readonly<
 const refused = (reason: string) => ({ refused: reason });
 const leadsTo = (state: RingState) => ({ leadsTo: state });
 
-const STARTED = refused("there is already a token, or will be as soon as a majority answers");
+const ALREADY_STARTED = refused(
+  "there is already a token, or will be as soon as a majority answers",
+);
 const NOT_HELD = refused("you don't have the lock");
 
 export const RING_COMMAND_TABLE: Readonly<Record<RingState, RingCommandRow>> = {
@@ -30,18 +32,18 @@ export const RING_COMMAND_TABLE: Readonly<Record<RingState, RingCommandRow>> = {
     unlock: NOT_HELD,
   },
   idle: {
-    start: STARTED,
+    start: ALREADY_STARTED,
     lock: leadsTo("waiting"),
     unlock: NOT_HELD,
   },
   waiting: {
-    start: STARTED,
+    start: ALREADY_STARTED,
     lock: refused("this node is already waiting for the lock"),
     // Cancels the request.
     unlock: leadsTo("idle"),
   },
   holding: {
-    start: STARTED,
+    start: ALREADY_STARTED,
     lock: refused("this node already has the lock"),
     unlock: leadsTo("idle"),
   },

@@ -6,8 +6,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { LockAsked, LockGranted, RingEvent } from "./ring_history.ts";
 
-/** Running totals. */
-interface Progress {
+interface RunningTotals {
   /** How long the lock had been in use. */
   readonly inUseMs: Millis;
   readonly hops: number;
@@ -15,7 +14,7 @@ interface Progress {
 }
 
 /** A granted request, with the totals during its wait. */
-export interface LockWait extends Progress {
+export interface LockWait extends RunningTotals {
   readonly asked: LockAsked;
   readonly granted: LockGranted;
   /** How long it waited while the lock was free. */
@@ -24,20 +23,20 @@ export interface LockWait extends Progress {
 
 /** Yields the waits that started at `since` or later, in the order of their grants. */
 export function* lockWaits(events: readonly RingEvent[], since: Millis): Generator<LockWait> {
-  const waiting = new Map<number, { readonly asked: LockAsked; readonly before: Progress }>();
-  const uses = new Set<number>();
-  let usedSince = 0;
+  const waiting = new Map<number, { readonly asked: LockAsked; readonly before: RunningTotals }>();
+  const activeGrants = new Set<number>();
+  let inUseSince = 0;
   let inUseMs = 0;
   let hops = 0;
   let grants = 0;
-  const used = (now: Millis) => inUseMs + (uses.size > 0 ? now - usedSince : 0);
+  const inUseMsAt = (now: Millis) => inUseMs + (activeGrants.size > 0 ? now - inUseSince : 0);
   for (const event of events) {
     switch (event.event) {
       case "asked":
         if (event.at < since) break;
         waiting.set(event.request, {
           asked: event,
-          before: { inUseMs: used(event.at), hops, grants },
+          before: { inUseMs: inUseMsAt(event.at), hops, grants },
         });
         break;
       case "arrived":
@@ -49,26 +48,26 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
       case "granted": {
         const wait = waiting.get(event.request);
         if (wait !== undefined) {
-          const { asked, before } = wait;
-          const usedMs = used(event.at) - before.inUseMs;
+          const { asked, before: totalsAtRequest } = wait;
+          const inUseDuringWaitMs = inUseMsAt(event.at) - totalsAtRequest.inUseMs;
           yield {
             asked,
             granted: event,
-            inUseMs: usedMs,
-            hops: hops - before.hops,
-            grants: grants - before.grants,
-            idleMs: event.at - asked.at - usedMs,
+            inUseMs: inUseDuringWaitMs,
+            hops: hops - totalsAtRequest.hops,
+            grants: grants - totalsAtRequest.grants,
+            idleMs: event.at - asked.at - inUseDuringWaitMs,
           };
           waiting.delete(event.request);
         }
         grants++;
-        if (uses.size === 0) usedSince = event.at;
-        uses.add(event.request);
+        if (activeGrants.size === 0) inUseSince = event.at;
+        activeGrants.add(event.request);
         break;
       }
       case "ended":
-        if (!uses.delete(event.request) || uses.size > 0) break;
-        inUseMs += event.at - usedSince;
+        if (!activeGrants.delete(event.request) || activeGrants.size > 0) break;
+        inUseMs += event.at - inUseSince;
     }
   }
 }

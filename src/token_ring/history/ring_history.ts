@@ -51,7 +51,6 @@ export interface RingNodeState {
   /** The view's number, and the nodes in it. */
   readonly view: number;
   readonly members: readonly ProcessId[];
-  /** Whether the node reports no quorum. */
   readonly isCutOff: boolean;
 }
 
@@ -119,7 +118,7 @@ export interface RingHistory {
   readonly bounds: RingBounds;
   /** The crashes whose recovery time can be checked. */
   readonly crashes: readonly HolderCrash[];
-  /** The periods without recent faults. */
+  /** The periods that had no faults, nor any shortly before. */
   readonly calm: readonly Period[];
   /** Undefined if the run had no persistent fault that can be checked. */
   readonly persistentFault?: PersistentFault;

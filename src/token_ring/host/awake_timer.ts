@@ -9,39 +9,40 @@ const MIN_POLLS = 10;
 
 /**
  * Fires once the process has been running for the given time. After Ctrl-Z and `fg`, or a closed
- * lid, it waits for the remaining time. It fires after pending input has been handled, so that a
- * reply that arrived meanwhile isn't missed.
+ * lid, the timer waits for the remaining time. It fires after pending input has been handled, so
+ * that a reply that arrived meanwhile isn't missed.
  */
 export class AwakeTimer {
   readonly #onTimeout: () => void;
   readonly #pollMs: Millis;
-  #leftMs: Millis;
+  #remainingMs: Millis;
   #polledAt = performance.now();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Starts the timer. It never fires if `ms` is Infinity. */
-  constructor(ms: Millis, onTimeout: () => void) {
+  /** Starts the timer, which never fires if `timeoutMs` is Infinity. */
+  constructor(timeoutMs: Millis, onTimeout: () => void) {
     this.#onTimeout = onTimeout;
-    this.#leftMs = ms;
-    this.#pollMs = Math.min(MAX_POLL_MS, ms / MIN_POLLS);
-    if (ms < Infinity) this.#wait();
+    this.#remainingMs = timeoutMs;
+    this.#pollMs = Math.min(MAX_POLL_MS, timeoutMs / MIN_POLLS);
+    if (timeoutMs < Infinity) this.#schedulePoll();
   }
 
   stop(): void {
     clearTimeout(this.#timer);
-    this.#leftMs = Infinity;
+    this.#remainingMs = Infinity;
   }
 
-  #wait(): void {
-    this.#timer = setTimeout(() => this.#poll(), Math.min(this.#leftMs, this.#pollMs));
+  #schedulePoll(): void {
+    this.#timer = setTimeout(() => this.#poll(), Math.min(this.#remainingMs, this.#pollMs));
   }
 
   #poll(): void {
     const now = performance.now();
-    // A busy machine delays a poll slightly, and a suspension by much more.
-    this.#leftMs -= Math.min(now - this.#polledAt, 2 * this.#pollMs);
+    // Count at most two intervals: a busy machine delays a poll slightly, so a longer gap is a
+    // suspension.
+    this.#remainingMs -= Math.min(now - this.#polledAt, 2 * this.#pollMs);
     this.#polledAt = now;
-    if (this.#leftMs > 0) this.#wait();
-    else setImmediate(() => this.#leftMs <= 0 && this.#onTimeout());
+    if (this.#remainingMs > 0) this.#schedulePoll();
+    else setImmediate(() => this.#remainingMs <= 0 && this.#onTimeout());
   }
 }

@@ -13,9 +13,8 @@ import type { TokenAck } from "../protocol/messages.ts";
 /** A quarter of the token's retransmission timeout. */
 const ACK_DELAY_MS: Millis = 5;
 
-type Send = (to: ProcessId, ack: TokenAck) => void;
+type SendAck = (to: ProcessId, ack: TokenAck) => void;
 
-/** The pending ack for one node. */
 interface PendingAck {
   ack: TokenAck;
   /** When the node's last token arrived. */
@@ -23,11 +22,11 @@ interface PendingAck {
 }
 
 export class DelayedAcks {
-  readonly #send: Send;
+  readonly #send: SendAck;
   readonly #pending = new Map<ProcessId, PendingAck>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(send: Send) {
+  constructor(send: SendAck) {
     this.#send = send;
   }
 
@@ -45,9 +44,9 @@ export class DelayedAcks {
   /** Sends all pending acks. */
   flush(): void {
     this.close();
-    const all = [...this.#pending];
+    const pendingAcks = [...this.#pending];
     this.#pending.clear();
-    for (const [to, { ack }] of all) this.#send(to, ack);
+    for (const [to, { ack }] of pendingAcks) this.#send(to, ack);
   }
 
   /** Stops the timer. */
@@ -59,15 +58,15 @@ export class DelayedAcks {
   /** Sends the acks that are due. */
   readonly #onTimer = (): void => {
     const now = performance.now();
-    let next = Infinity;
+    let nextDueAt = Infinity;
     for (const [to, { ack, receivedAt }] of this.#pending) {
       const dueAt = receivedAt + ACK_DELAY_MS;
-      if (dueAt > now) next = Math.min(next, dueAt);
+      if (dueAt > now) nextDueAt = Math.min(nextDueAt, dueAt);
       else {
         this.#pending.delete(to);
         this.#send(to, ack);
       }
     }
-    this.#timer = next === Infinity ? undefined : setTimeout(this.#onTimer, next - now);
+    this.#timer = nextDueAt === Infinity ? undefined : setTimeout(this.#onTimer, nextDueAt - now);
   };
 }

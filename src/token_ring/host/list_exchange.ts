@@ -33,7 +33,10 @@ const ANNOUNCE_INTERVAL_MS: Millis = 50;
 /** The maximum number of senders remembered for each list. */
 const MAX_SENDERS = 128;
 
-/** A node that hasn't sent its list after this many requests runs a release that can't. */
+/**
+ * A node that hasn't sent its list after this many requests runs an older release, which can't send
+ * lists.
+ */
 const MAX_REQUESTS = 4;
 
 /** How many of the latest datagrams are buffered for each unknown list. */
@@ -61,9 +64,9 @@ export interface ListExchangeHost {
   readonly self: ProcessId;
   readonly machines: readonly RingMachine[];
   readonly leaseMs: Millis;
-  /** Identifies the machines and the lease. */
+  /** The list ID, which identifies the machines and the lease. */
   readonly group: number;
-  /** Whether the ring is closed. */
+  /** Whether the ring has a secret, so that its datagrams are encrypted. */
   readonly isSealed: boolean;
   readonly destinations: RingDestinations;
   readonly send: (bytes: Uint8Array, to: Address) => void;
@@ -85,14 +88,14 @@ export interface ListExchangeHost {
 
 /** Encodes and decodes a node's datagrams, in all the lists that it knows. */
 export class ListExchange {
-  readonly #port: ListExchangeHost;
+  readonly #host: ListExchangeHost;
   readonly #codecs: RingCodecs;
   readonly #foreignLists = new Map<number, ForeignList>();
   readonly #warnings = new Set<string>();
 
-  constructor(port: ListExchangeHost) {
-    const { self, machines, group, isSealed } = port;
-    this.#port = port;
+  constructor(host: ListExchangeHost) {
+    const { self, machines, group, isSealed } = host;
+    this.#host = host;
     this.#codecs = new RingCodecs({ group, self, size: machines.length, isSealed });
   }
 
@@ -119,7 +122,7 @@ export class ListExchange {
 
   /** Handles a datagram that uses an unknown list. */
   #receiveUnknown(bytes: Uint8Array, from: Address): void {
-    const foreign = this.#foreignList(readGroup(bytes));
+    const foreign = this.#getOrCreateForeignList(readGroup(bytes));
     const now = performance.now();
     const { senders } = foreign;
     const key = formatAddress(from);
@@ -131,33 +134,33 @@ export class ListExchange {
     if (foreign.buffered.push(bytes.slice()) > MAX_BUFFERED) foreign.buffered.shift();
     if (now < foreign.askedAt + REQUEST_INTERVAL_MS) return;
     foreign.askedAt = now;
-    if (++foreign.requests === MAX_REQUESTS && this.#port.destinations.isMachine(from)) {
+    if (++foreign.requests === MAX_REQUESTS && this.#host.destinations.isMachine(from)) {
       this.#warn(
         `${formatAddress(from)} runs an earlier version of mpcomm, and has another --lease or ` +
           "another machines file: for that version, the order of the machines must be the same too",
       );
     }
     // A node that doesn't have our address in its file only answers requests that include a list.
-    const parts = splitList(this.#port.machines);
+    const parts = splitList(this.#host.machines);
     this.#sendParts(foreign.requests === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
   }
 
   /**
-   * Each process of another ring must learn of this one, or new machines could create a second
-   * token.
+   * Sends our list to a node of another ring. Each of its processes must learn of this ring, or new
+   * machines could create a second token.
    */
   #announceToOtherRing(sender: { readonly address: Address; sentAt: Millis }): void {
     const now = performance.now();
     if (now < sender.sentAt + ANNOUNCE_INTERVAL_MS) return;
     sender.sentAt = now;
-    this.#sendParts(splitList(this.#port.machines), false, sender.address);
-    const ageMs = this.#port.ageMs();
+    this.#sendParts(splitList(this.#host.machines), false, sender.address);
+    const ageMs = this.#host.ageMs();
     if (ageMs !== null) this.#sendParts([{ first: 0, machines: [], ageMs }], false, sender.address);
   }
 
-  #foreignList(group: number): ForeignList {
-    const known = this.#foreignLists.get(group);
-    if (known !== undefined) return known;
+  #getOrCreateForeignList(group: number): ForeignList {
+    const existing = this.#foreignLists.get(group);
+    if (existing !== undefined) return existing;
     const [oldest] = this.#foreignLists.keys();
     if (this.#foreignLists.size >= MAX_FOREIGN_LISTS) this.#foreignLists.delete(oldest!);
     const foreign: ForeignList = {
@@ -177,29 +180,29 @@ export class ListExchange {
     const part = decodeListPart(bytes);
     if (part === null || sender === undefined) return false;
     const from = { host: sender.hostname, port: sender.port };
-    const isIncomplete = !this.knows(part.group) && this.#learn(part, from);
+    const isIncomplete = !this.knows(part.group) && this.#storePart(part, from);
     // Prevent amplification: an unknown host must send a list to get one.
-    const isEntitled = part.machines.length > 0 || this.#port.destinations.isHost(from.host);
-    if (part.isQuestion && isEntitled) {
-      this.#sendParts(splitList(this.#port.machines), isIncomplete, from);
+    const mayAnswer = part.machines.length > 0 || this.#host.destinations.isHost(from.host);
+    if (part.isQuestion && mayAnswer) {
+      this.#sendParts(splitList(this.#host.machines), isIncomplete, from);
     }
     return true;
   }
 
   /** Stores a part. Returns whether the list is still incomplete. */
-  #learn(
-    { group, from: number, leaseMs, size, first, machines, ageMs }: RingListPart,
+  #storePart(
+    { group, from: senderIndex, leaseMs, size, first, machines, ageMs }: RingListPart,
     from: Address,
   ): boolean {
-    const foreign = this.#foreignList(group);
+    const foreign = this.#getOrCreateForeignList(group);
     // A list that has been verified against its ID is never changed.
     if (!foreign.isOtherRing) {
       for (const [i, machine] of machines.entries()) foreign.machines[first + i] = machine;
     }
     const list = Array.from({ length: size }, (_, i) => foreign.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (foreign.isOtherRing) this.#port.sawOtherList(list[number]!, list, ageMs);
-    else void this.#verifyList(group, list, leaseMs, list[number]!, from);
+    if (foreign.isOtherRing) this.#host.sawOtherList(list[senderIndex]!, list, ageMs);
+    else void this.#verifyList(group, list, leaseMs, list[senderIndex]!, from);
     return false;
   }
 
@@ -215,26 +218,28 @@ export class ListExchange {
     from: Address,
   ): Promise<void> {
     const { name } = sender;
-    const { machines } = this.#port;
+    const { machines } = this.#host;
     if ((await identifyRing(list, leaseMs)).group !== group) {
       return void this.#foreignLists.delete(group);
     }
-    const differences = describeDifferences({ machines: list, leaseMs }, this.#port);
+    const differences = describeDifferences({ machines: list, leaseMs }, this.#host);
     if (differences !== null) {
-      const foreign = this.#foreignList(group);
-      if (foreign.isOtherRing) return this.#port.sawOtherList(sender, list);
+      const foreign = this.#getOrCreateForeignList(group);
+      if (foreign.isOtherRing) return this.#host.sawOtherList(sender, list);
       foreign.isOtherRing = true;
       foreign.buffered = [];
-      for (const each of foreign.senders.values()) this.#announceToOtherRing(each);
-      this.#port.sawOtherList(sender, list);
+      for (const sender of foreign.senders.values()) this.#announceToOtherRing(sender);
+      this.#host.sawOtherList(sender, list);
       return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
     if (this.knows(group)) return;
-    const numbers = machines.map(({ name }) => list.findIndex((machine) => machine.name === name));
-    this.#codecs.learn(group, numbers, machines.findIndex((machine) => machine.name === name));
+    const theirNumbers = machines.map(({ name }) =>
+      list.findIndex((machine) => machine.name === name)
+    );
+    this.#codecs.learn(group, theirNumbers, machines.findIndex((machine) => machine.name === name));
     const buffered = this.#foreignLists.get(group)?.buffered ?? [];
     this.#foreignLists.delete(group);
-    for (const bytes of buffered) this.#port.receive(bytes, from);
+    for (const bytes of buffered) this.#host.receive(bytes, from);
   }
 
   /** Sends parts of our list. */
@@ -243,9 +248,9 @@ export class ListExchange {
     isQuestion: boolean,
     to: Address,
   ): void {
-    const { self: from, leaseMs, machines: { length: size }, group } = this.#port;
+    const { self: from, leaseMs, machines: { length: size }, group } = this.#host;
     for (const part of parts) {
-      this.#port.send(encodeListPart({ group, from, leaseMs, isQuestion, size, ...part }), to);
+      this.#host.send(encodeListPart({ group, from, leaseMs, isQuestion, size, ...part }), to);
     }
   }
 
@@ -253,6 +258,6 @@ export class ListExchange {
   #warn(reason: string): void {
     if (this.#warnings.has(reason) || this.#warnings.size >= MAX_FOREIGN_LISTS) return;
     this.#warnings.add(reason);
-    this.#port.warn(reason);
+    this.#host.warn(reason);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Translates between the machines in lists and the protocol's machine IDs, and describes what a
- * node is waiting for after a list change.
+ * Translates between the entries of machines files and the protocol's machine IDs, and describes
+ * what a node is waiting for after the file has changed.
  */
 
 import type { ListWait, StoppedMachine } from "../protocol/list_change.ts";
@@ -16,16 +16,15 @@ import {
 import type { SwitchedFile } from "./ring_vote_file.ts";
 import type { StoredLists } from "./vote_file_format.ts";
 
-/** The maximum number of machines named in a message. */
-const MAX_NAMED = 5;
+const MAX_NAMES_IN_MESSAGE = 5;
 
 /** The maximum number of machines remembered from other nodes' lists. */
-const MAX_KNOWN = 2048;
+const MAX_KNOWN_MACHINES = 2048;
 
 export class ListNames {
   readonly #machines: readonly RingMachine[];
   readonly #lists: StoredLists;
-  readonly #lines = new Map<MachineId, string>();
+  readonly #linesById = new Map<MachineId, string>();
 
   constructor(machines: readonly RingMachine[], lists: StoredLists) {
     this.#machines = machines;
@@ -36,14 +35,15 @@ export class ListNames {
   /**
    * Returns the protocol's initial list history.
    *
-   * @param dead Names of machines. Machines still listed at the same address are ignored, so that a
-   * `--dead` left in a service file is harmless at the next change.
+   * @param deadNames Names of removed machines that the operator declared dead with `--dead`.
+   * Machines still listed at the same address are ignored, so that a `--dead` left in a service
+   * file is harmless at the next change.
    */
-  history(dead: readonly string[]): ListHistory {
-    const { current, previous, floor, isUsed, own } = this.#lists;
-    const deadLines = this.#removed.filter((line) => dead.includes(lineName(line)));
+  history(deadNames: readonly string[]): ListHistory {
+    const { current, previous, floor: epochFloor, isUsed, own: ownLines } = this.#lists;
+    const deadLines = this.#removedLines.filter((line) => deadNames.includes(lineName(line)));
     const successors = new Map<MachineId, MachineId>();
-    for (const line of this.#removed) {
+    for (const line of this.#removedLines) {
       const successor = current.find((other) => lineAddress(other) === lineAddress(line));
       if (successor !== undefined) {
         successors.set(computeMachineId(line), computeMachineId(successor));
@@ -51,40 +51,47 @@ export class ListNames {
     }
     return {
       previous: previous.map((list) => list.map(computeMachineId)),
-      floor,
+      floor: epochFloor,
       isUsed,
-      ids: own.map(computeMachineId),
+      ids: ownLines.map(computeMachineId),
       dead: deadLines.map(computeMachineId),
       successors,
     };
   }
 
   /** Returns a warning about names in `--dead` that have no effect, or null. */
-  warnIgnoredDead(dead: readonly string[]): string | null {
-    const removed = this.#removed.map(lineName);
-    const ignored = dead.filter((name) => !removed.includes(name));
-    if (ignored.length === 0) return null;
-    return `--dead has no effect for ${formatNames(ignored)}: ` +
-      (removed.length === 0
-        ? "this node waits for no machine that was removed from its machines file"
-        : `the machines that were removed or moved are ${formatNames([...new Set(removed)])}`);
+  warnIgnoredDead(deadNames: readonly string[]): string | null {
+    const removedNames = this.#removedLines.map(lineName);
+    const ignoredNames = deadNames.filter((name) => !removedNames.includes(name));
+    if (ignoredNames.length === 0) return null;
+    return `--dead has no effect for ${formatNames(ignoredNames)}: ` +
+      (removedNames.length === 0
+        ? "this node isn't waiting for any removed machine"
+        : `the machines that were removed or moved are ${formatNames([...new Set(removedNames)])}`);
   }
 
   /** Converts a stopped machine's file for the protocol. */
-  toStoppedMachine({ own, previous, floor, quarantineMs }: SwitchedFile): StoppedMachine {
+  toStoppedMachine(
+    { own: ownLines, previous, floor: epochFloor, quarantineMs }: SwitchedFile,
+  ): StoppedMachine {
     const lists = previous.map((list) => list.map(computeMachineId));
-    return { ids: own.map(computeMachineId), previous: lists, floor, quarantineMs };
+    return {
+      ids: ownLines.map(computeMachineId),
+      previous: lists,
+      floor: epochFloor,
+      quarantineMs,
+    };
   }
 
   /** The lines of previous lists that are missing from the current one. */
-  get #removed(): string[] {
+  get #removedLines(): string[] {
     const { current, previous } = this.#lists;
     return previous.flat().filter((line) => !current.includes(line));
   }
 
   /**
-   * Returns the IDs of another node and of its list; null if that list has the same machines, or
-   * shares none.
+   * Records another node's list, and returns the IDs of that node and of its list. Returns null if
+   * the list has the same machines as ours, or shares none.
    */
   learn(
     sender: RingMachine,
@@ -92,22 +99,22 @@ export class ListNames {
   ): { readonly sender: MachineId; readonly list: MachineList } | null {
     const { current } = this.#lists;
     const lines = toLines(machines);
-    const shared = lines.filter((line) => current.includes(line)).length;
-    const isSame = shared === current.length && shared === lines.length;
-    if (shared === 0 || isSame || this.#lines.size > MAX_KNOWN) return null;
+    const sharedCount = lines.filter((line) => current.includes(line)).length;
+    const isSame = sharedCount === current.length && sharedCount === lines.length;
+    if (sharedCount === 0 || isSame || this.#linesById.size > MAX_KNOWN_MACHINES) return null;
     return { sender: computeMachineId(toLines([sender])[0]!), list: this.#register(lines) };
   }
 
-  /** Returns one or two sentences without a final full stop. */
+  /** Describes the wait in one or two sentences, without a final full stop. */
   describe(wait: ListWait): string {
     switch (wait.reason) {
       case "previous-list": {
         const { missing, needed } = wait;
-        const awaited = `${needed < missing.length ? `${needed} of ` : ""}${
+        const awaitedText = `${needed < missing.length ? `${needed} of ` : ""}${
           this.#formatIds(missing)
         }`;
         return "the machines file has changed, and nodes with the previous one could still grant the " +
-          `lock: waiting for ${awaited} to run with the new file. For machines that are permanently ` +
+          `lock: waiting for ${awaitedText} to run with the new file. For machines that are permanently ` +
           "gone, remove them from the file and restart with --dead NAME,...";
       }
       case "other-nodes": {
@@ -130,16 +137,17 @@ export class ListNames {
   }
 
   #register(lines: readonly string[]): MachineList {
-    for (const line of lines) this.#lines.set(computeMachineId(line), line);
+    for (const line of lines) this.#linesById.set(computeMachineId(line), line);
     return lines.map(computeMachineId);
   }
 
   #formatIds(ids: readonly MachineId[]): string {
-    return formatNames(ids.map((id) => lineName(this.#lines.get(id)!)));
+    return formatNames(ids.map((id) => lineName(this.#linesById.get(id)!)));
   }
 }
 
 function formatNames(names: readonly string[]): string {
-  const more = names.length - MAX_NAMED;
-  return names.slice(0, MAX_NAMED).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const omittedCount = names.length - MAX_NAMES_IN_MESSAGE;
+  return names.slice(0, MAX_NAMES_IN_MESSAGE).join(", ") +
+    (omittedCount > 0 ? ` and ${omittedCount} more` : "");
 }

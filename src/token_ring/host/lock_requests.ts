@@ -5,7 +5,7 @@ import type { CallbackQueue } from "../../os/callback_queue.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
 import type { LockListener } from "./ring_lock.ts";
 
-interface Entry {
+interface RequestEntry {
   readonly listener: LockListener;
   readonly since: Millis;
   /** The fencing number, once granted. */
@@ -14,23 +14,22 @@ interface Entry {
 
 /** All requests that are waiting for the lock or holding it. */
 export class LockRequests {
-  readonly #events: CallbackQueue;
-  readonly #entries = new Map<LockRequest, Entry>();
+  readonly #callbacks: CallbackQueue;
+  readonly #entries = new Map<LockRequest, RequestEntry>();
   #lastRequest: LockRequest = 0;
 
   /** The number of grants, and their total waiting time. */
   readonly counts = { grants: 0, waitedMs: 0 };
 
-  /** @param events Defers the calls to listeners. */
-  constructor(events: CallbackQueue) {
-    this.#events = events;
+  /** @param callbacks Defers the calls to listeners. */
+  constructor(callbacks: CallbackQueue) {
+    this.#callbacks = callbacks;
   }
 
   get isEmpty(): boolean {
     return this.#entries.size === 0;
   }
 
-  /** The number of waiting requests. */
   get waiting(): number {
     return [...this.#entries.values()].filter(({ fence }) => fence === null).length;
   }
@@ -67,31 +66,31 @@ export class LockRequests {
     entry.fence = fence;
     this.counts.grants++;
     this.counts.waitedMs += performance.now() - entry.since;
-    this.#events.add(() => entry.listener.granted(fence, until));
+    this.#callbacks.add(() => entry.listener.granted(fence, until));
     this.busy(node, fence);
   }
 
   extended(request: LockRequest, until: Millis): void {
     const entry = this.#entries.get(request);
-    if (entry !== undefined) this.#events.add(() => entry.listener.extended(until));
+    if (entry !== undefined) this.#callbacks.add(() => entry.listener.extended(until));
   }
 
   lost(request: LockRequest, reason: string): void {
     const listener = this.#entries.get(request)?.listener;
     this.#entries.delete(request);
-    if (listener) this.#events.add(() => listener.lost(reason));
+    if (listener) this.#callbacks.add(() => listener.lost(reason));
   }
 
   /** Notifies the waiting requests of the current holder. */
   busy(holder: string, fence: number): void {
     for (const entry of this.#entries.values()) {
-      if (entry.fence === null) this.#events.add(() => entry.listener.busy(holder, fence));
+      if (entry.fence === null) this.#callbacks.add(() => entry.listener.busy(holder, fence));
     }
   }
 
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     for (const { listener } of this.#entries.values()) {
-      this.#events.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
+      this.#callbacks.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Opens a permanent node. The temporary node of a `lock -- COMMAND` may be using the address; it is
- * asked to hand it over, which it does once its command has exited.
+ * Opens a permanent node. The temporary node of a `lock -- COMMAND` may be using the address. That
+ * node is asked to hand the address over, and does so once its command has exited.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -13,14 +13,14 @@ import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How long to wait before warning the user. */
 const WARNING_DELAY_MS: Millis = 1000;
-const RETRY_MS: Millis = 20;
+const RETRY_DELAY_MS: Millis = 20;
 /** The polling interval for a process that doesn't support the handover. */
-const POLL_MS: Millis = 250;
+const POLL_INTERVAL_MS: Millis = 250;
 /**
- * How often to retry while the port is taken but refuses connections, as when a process is starting
- * or exiting.
+ * How many times to retry while the port is taken but refuses connections, as when a process is
+ * starting or exiting.
  */
-const MAX_TRIES = 100;
+const MAX_ATTEMPTS = 100;
 
 /**
  * Opens a permanent node as soon as its address is free. Returns null if stopped before that.
@@ -38,14 +38,14 @@ export async function openPermanentNode(
     `${address.node}: this node takes part as soon as it is free`;
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    for (let tries = 0; !stop.aborted;) {
+    for (let attempts = 0; !stop.aborted;) {
       try {
         return await RingNode.open(options);
       } catch (error) {
         if (!isAddressInUse(error)) throw error;
         const owner = await probeOwner(address);
-        if (owner === "permanent") throw await withOwner(error as Error, address);
-        if (owner === "nobody" && ++tries >= MAX_TRIES) throw error;
+        if (owner === "permanent") throw await addOwnerToError(error as Error, address);
+        if (owner === "nobody" && ++attempts >= MAX_ATTEMPTS) throw error;
         if (owner !== "nobody") {
           timer ??= setTimeout(
             () => options.onEvent({ type: "warning", reason }),
@@ -53,7 +53,7 @@ export async function openPermanentNode(
           );
         }
         if (owner === "temporary") await takeOver(address, stop);
-        await pause(owner === "unknown" ? POLL_MS : RETRY_MS, stop);
+        await pause(owner === "unknown" ? POLL_INTERVAL_MS : RETRY_DELAY_MS, stop);
       }
     }
     return null;
@@ -87,12 +87,14 @@ async function probeOwner(
 }
 
 /** Adds the program that has the address to the error, if it can be identified. */
-async function withOwner(
+async function addOwnerToError(
   error: Error,
   { address, authenticator }: RingNodeAddress,
 ): Promise<Error> {
-  const found = await identifyServer(address, authenticator);
-  return found === null ? error : new Error(`${error.message} by ${found}`, { cause: error.cause });
+  const serverDescription = await identifyServer(address, authenticator);
+  return serverDescription === null
+    ? error
+    : new Error(`${error.message} by ${serverDescription}`, { cause: error.cause });
 }
 
 /** Requests the handover, and waits until the address is free. */

@@ -56,7 +56,7 @@ export class RingClient implements Lockable {
     try {
       const status = await this.tryStatus();
       if (status !== null) return status;
-      throw noAnswer(this.#connection, this.#node);
+      throw noAnswerError(this.#connection, this.#node);
     } catch (error) {
       throw await explainWrongServer(
         SERVER_KIND,
@@ -76,7 +76,7 @@ export class RingClient implements Lockable {
     void this.#connection.send({ type: "status", ...requestTarget(this.#node) });
     const reply = await nextReply(this.#connection, this.#node).finally(() => timer.stop());
     if (reply === null || reply.type === "lost") return null;
-    if (reply.type !== "status") throw unexpected(this.#node, reply);
+    if (reply.type !== "status") throw unexpectedReplyError(this.#node, reply);
     const { type: _type, ...status } = reply;
     return status;
   }
@@ -87,33 +87,37 @@ export class RingClient implements Lockable {
   }
 
   /**
-   * Runs a command at the node, and resolves when it has completed. `story` describes the result or
-   * the refusal.
+   * Runs a command at the node, and resolves when it has completed. `summary` describes the result
+   * or the refusal.
    *
    * @throws {Error} if the node doesn't answer.
    */
   async command(
-    command: RingCommand,
+    runCommand: RingCommand,
     listener: Pick<LockListener, "busy" | "quorum">,
   ): Promise<
     { readonly isDone: boolean; readonly summary: string; readonly fence: number | null }
   > {
-    void this.#connection.send({ type: "command", ...requestTarget(this.#node), command });
+    void this.#connection.send({
+      type: "command",
+      ...requestTarget(this.#node),
+      command: runCommand,
+    });
     for (;;) {
       const reply = await nextReply(this.#connection, this.#node);
-      if (reply === null) throw noAnswer(this.#connection, this.#node);
+      if (reply === null) throw noAnswerError(this.#connection, this.#node);
       if (reply.type === "busy") listener.busy(reply.holder, reply.fence);
       else if (reply.type === "quorum") {
         listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       } else if (reply.type === "done") {
         // The node only keeps a lock if the client confirms it.
         void this.#connection.send({ type: "alive", sentAt: performance.now() });
-        const isRepeated = await this.#connection.receive() !== undefined;
-        if (reply.willRepeat && !isRepeated) throw noAnswer(this.#connection, this.#node);
+        const wasDoneRepeated = await this.#connection.receive() !== undefined;
+        if (reply.willRepeat && !wasDoneRepeated) throw noAnswerError(this.#connection, this.#node);
         return { isDone: true, summary: reply.story, fence: reply.fence };
       } else if (reply.type === "error" || reply.type === "lost") {
         return { isDone: false, summary: reply.reason, fence: null };
-      } else throw unexpected(this.#node, reply);
+      } else throw unexpectedReplyError(this.#node, reply);
     }
   }
 
@@ -121,7 +125,7 @@ export class RingClient implements Lockable {
   async takeOver(): Promise<void> {
     void this.#connection.send({ type: "place", ...requestTarget(this.#node) });
     const reply = await nextReply(this.#connection, this.#node);
-    if (reply !== null) throw unexpected(this.#node, reply);
+    if (reply !== null) throw unexpectedReplyError(this.#node, reply);
   }
 
   close(): void {
@@ -152,7 +156,7 @@ async function nextReply(
   }
 }
 
-function noAnswer(
+function noAnswerError(
   { closeReason }: TcpConnection,
   { address }: RingNodeAddress,
   reason = closeReason ?? "it is stopping",
@@ -160,7 +164,7 @@ function noAnswer(
   return new Error(`No answer from the node at ${formatAddress(address)} (${reason})`);
 }
 
-function unexpected(node: RingNodeAddress, reply: RingReply): Error {
+function unexpectedReplyError(node: RingNodeAddress, reply: RingReply): Error {
   return reply.type === "error"
     ? new Error(reply.reason)
     : protocolError(node, "unexpected answer");
@@ -213,15 +217,17 @@ class RemoteLock implements LockHandle {
     try {
       while (!this.#isDone) {
         const reply = await nextReply(this.#connection, this.#node);
-        if (reply === null) throw noAnswer(this.#connection, this.#node);
-        if (reply.type === "error") this.#refuse(await this.#explain(new Error(reply.reason)));
-        else this.#dispatch(reply);
+        if (reply === null) throw noAnswerError(this.#connection, this.#node);
+        if (reply.type === "error") {
+          this.#refuse(await this.#explainFailure(new Error(reply.reason)));
+        } else this.#dispatch(reply);
         this.#hasReplied = true;
       }
     } catch (error) {
       const { message } = error as Error;
-      const reason = await this.#explain(error as Error);
-      // A node that has exited may come back, but a different kind of server won't turn into one.
+      const reason = await this.#explainFailure(error as Error);
+      // The reason is unchanged unless a different kind of server answered. A node that has exited
+      // may come back, so only the wrong server is a final refusal.
       if (reason === message) this.#listener?.lost(reason);
       else this.#refuse(reason);
     }
@@ -239,14 +245,16 @@ class RemoteLock implements LockHandle {
       const client = await RingClient.connect(this.#node);
       const status = await client.tryStatus().finally(() => client.close());
       if (status !== null || this.#hasReplied) return;
-      this.#listener?.unanswered?.(noAnswer(this.#connection, this.#node, TIMEOUT_REASON).message);
+      this.#listener?.unanswered?.(
+        noAnswerError(this.#connection, this.#node, TIMEOUT_REASON).message,
+      );
     } catch {
       // The lock request's own connection reports the failure.
     }
   }
 
   /** Returns the reason for a failure, or describes the server found instead of a node. */
-  async #explain(error: Error): Promise<string> {
+  async #explainFailure(error: Error): Promise<string> {
     return this.#hasReplied
       ? error.message
       : (await explainWrongServer(SERVER_KIND, this.#node.address, error, this.#node.authenticator))

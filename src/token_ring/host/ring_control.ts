@@ -30,18 +30,18 @@ import type { TokenRingHost } from "./token_ring_host.ts";
 export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
 
 /** A new connection is closed if no request arrives within this time. */
-const FIRST_REQUEST_MS: Millis = 10_000;
+const FIRST_REQUEST_TIMEOUT_MS: Millis = 10_000;
 
 /**
  * A token connection is closed after this idle time, since the sender's machine may have vanished.
  * A live sender reconnects when it needs to.
  */
-const TOKEN_IDLE_MS: Millis = 10_000;
+const TOKEN_IDLE_TIMEOUT_MS: Millis = 10_000;
 
 /** The node that the control port serves. */
 export interface ControlledNode extends TokenRingHost {
   readonly user: CommandHandler | null;
-  handOver(isWanted: () => boolean): Promise<void>;
+  handOver(isRequesterWaiting: () => boolean): Promise<void>;
 }
 
 export class RingControl {
@@ -56,7 +56,7 @@ export class RingControl {
   /**
    * Listens at the node's own address.
    *
-   * @param leaseMs The lease of a client that is silent for longer isn't extended.
+   * @param leaseMs A client that is silent for longer than this gets no further extensions.
    * @throws {Error} with one line that names the address, if it can't be bound.
    */
   static async listen(
@@ -83,7 +83,7 @@ export class RingControl {
   async serve(connection: TcpConnection): Promise<void> {
     const { host } = connection.remote;
     if (!isLocal(connection) && !this.#host.isMachine(host)) return;
-    const timer = setTimeout(() => connection.close(), FIRST_REQUEST_MS);
+    const timer = setTimeout(() => connection.close(), FIRST_REQUEST_TIMEOUT_MS);
     const request = await nextRequest(connection);
     clearTimeout(timer);
     if (request === null) return;
@@ -140,24 +140,25 @@ export class RingControl {
 
   /** Forwards a command from another process to the node's session. */
   async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
-    const end = Promise.withResolvers<RingReply>();
-    const repeat = command === "lock" && { willRepeat: true };
+    const finalReply = Promise.withResolvers<RingReply>();
+    const repeatField = command === "lock" && { willRepeat: true };
     const cancel = this.#host.user?.execute(command, {
-      done: (story, fence) => end.resolve({ type: "done", story, fence, ...repeat }),
-      refused: (reason) => end.resolve({ type: "error", reason }),
+      done: (summary, fence) =>
+        finalReply.resolve({ type: "done", story: summary, fence, ...repeatField }),
+      refused: (reason) => finalReply.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
       quorum: (...quorum) => void connection.send(quorumReply(...quorum)),
     });
     if (cancel === undefined) {
-      end.resolve({ type: "error", reason: "this node doesn't accept commands" });
+      finalReply.resolve({ type: "error", reason: "this node doesn't accept commands" });
     }
     const isConfirmed = nextRequest(connection).then((update) => update?.type === "alive");
-    const reply = await Promise.race([end.promise, isConfirmed.then(() => null)]);
+    const reply = await Promise.race([finalReply.promise, isConfirmed.then(() => null)]);
     if (reply !== null) await connection.send(reply);
     if (command !== "lock" || reply?.type === "error") return;
-    // A client that has stopped waiting doesn't know that it got the lock. But the connection of a
-    // live client may also have been reset, so a client only relies on the lock after a second
-    // `done`.
+    // A client that has stopped waiting doesn't know that it got the lock, so an unconfirmed grant
+    // is cancelled. But a live client's confirmation may have been lost in a connection reset, so a
+    // client only relies on the lock after a second `done`.
     if (!await isConfirmed) cancel?.();
     else if (reply !== null) await connection.send(reply);
   }
@@ -172,7 +173,7 @@ export class RingControl {
     const timer = setInterval(() => {
       if (isIdle) connection.close();
       isIdle = true;
-    }, TOKEN_IDLE_MS / 2);
+    }, TOKEN_IDLE_TIMEOUT_MS / 2);
     await connection.receiveAll((body) => {
       isIdle = false;
       if (!this.#host.receiveFrame(body)) connection.close();
@@ -231,8 +232,8 @@ export class RingControlSession implements LockListener {
   /** Null once the request has ended. */
   #handle: LockHandle | null = null;
   /** The client's clock is at least this far ahead of ours. */
-  #aheadMs: Millis;
-  #heardAt: Millis;
+  #clockOffsetMs: Millis;
+  #lastMessageAt: Millis;
   /** The last expiry sent to the client, on our clock. */
   #grantedUntil: Millis = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -245,8 +246,8 @@ export class RingControlSession implements LockListener {
   ) {
     this.#connection = connection;
     this.#leaseMs = leaseMs;
-    this.#heardAt = performance.now();
-    this.#aheadMs = sentAt - this.#heardAt;
+    this.#lastMessageAt = performance.now();
+    this.#clockOffsetMs = sentAt - this.#lastMessageAt;
   }
 
   /** Requests the lock. */
@@ -255,9 +256,9 @@ export class RingControlSession implements LockListener {
   }
 
   async handle(update: RingLockUpdate): Promise<void> {
-    this.#heardAt = performance.now();
+    this.#lastMessageAt = performance.now();
     if (update.type === "alive") {
-      this.#aheadMs = Math.max(this.#aheadMs, update.sentAt - this.#heardAt);
+      this.#clockOffsetMs = Math.max(this.#clockOffsetMs, update.sentAt - this.#lastMessageAt);
       return;
     }
     await this.#release();
@@ -287,18 +288,18 @@ export class RingControlSession implements LockListener {
 
   granted(fence: number, until: Millis): void {
     this.#grantedUntil = until;
-    this.#send({ type: "granted", fence, until: until + this.#aheadMs });
+    this.#send({ type: "granted", fence, until: until + this.#clockOffsetMs });
   }
 
   extended(until: Millis): void {
     if (this.#timer !== undefined) return; // The release is already scheduled.
-    if (performance.now() - this.#heardAt > this.#leaseMs) {
+    if (performance.now() - this.#lastMessageAt > this.#leaseMs) {
       this.#send({ type: "lost", reason: "silent for longer than a lease" });
       this.#releaseAtExpiry();
       return;
     }
     this.#grantedUntil = until;
-    this.#send({ type: "extended", until: until + this.#aheadMs });
+    this.#send({ type: "extended", until: until + this.#clockOffsetMs });
   }
 
   lost(reason: string): void {
@@ -327,9 +328,9 @@ export class RingControlSession implements LockListener {
 
   #releaseAtExpiry(): void {
     if (this.#handle === null) return this.#finish();
-    const leftMs = this.#grantedUntil - performance.now();
-    if (leftMs <= 0) void this.#release();
-    else this.#timer ??= setTimeout(() => void this.#release(), leftMs);
+    const remainingMs = this.#grantedUntil - performance.now();
+    if (remainingMs <= 0) void this.#release();
+    else this.#timer ??= setTimeout(() => void this.#release(), remainingMs);
   }
 
   async #release(): Promise<void> {

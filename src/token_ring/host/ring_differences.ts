@@ -5,8 +5,7 @@ import { formatDuration } from "../../os/parse_quantity.ts";
 import type { RingConfig } from "../wire/list_datagrams.ts";
 import { canonicalize } from "./ring_machines.ts";
 
-/** The maximum number of differences listed. */
-const MAX_NAMED = 3;
+const MAX_LISTED_DIFFERENCES = 3;
 
 /**
  * Describes how a ring differs from ours, as in "its machines file also lists dan at
@@ -36,8 +35,9 @@ export function describeDifferences(theirs: RingConfig, ours: RingConfig): strin
     differences.push("its machines file lists a machine twice");
   }
   if (differences.length === 0) return null;
-  const more = differences.length - MAX_NAMED;
-  return differences.slice(0, MAX_NAMED).join("; ") + (more > 0 ? `; and ${more} more` : "");
+  const omittedCount = differences.length - MAX_LISTED_DIFFERENCES;
+  return differences.slice(0, MAX_LISTED_DIFFERENCES).join("; ") +
+    (omittedCount > 0 ? `; and ${omittedCount} more` : "");
 }
 
 function addressesByName({ machines }: RingConfig): Map<string, string> {

@@ -14,11 +14,11 @@ import { isAddressInUse, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /**
- * How often to retry while the node's port is taken but doesn't answer, as when a node is starting
- * or exiting. A count is used because a time limit would expire during a suspension.
+ * How many times to retry while the node's port is taken but doesn't answer, as when a node is
+ * starting or exiting. A count is used because a time limit would expire during a suspension.
  */
-const MAX_TRIES = 40;
-const RETRY_MS: Millis = 50;
+const MAX_ATTEMPTS = 40;
+const RETRY_DELAY_MS: Millis = 50;
 
 /** How long the other process has to confirm the release of the lock. */
 const UNLOCK_TIMEOUT_MS: Millis = 1000;
@@ -36,20 +36,20 @@ export interface RingEntry extends Lockable {
  */
 export async function enterRing(options: TokenRingHostOptions): Promise<RingEntry> {
   const address = await localNodeAddress(options);
-  for (let tries = 1;; tries++) {
+  for (let attempts = 1;; attempts++) {
     try {
       return await startTemporaryNode(options);
     } catch (error) {
       if (!isAddressInUse(error)) throw error;
       const client = await connectToNode(address).catch(nullUnlessRejected);
       if (client !== null) return client;
-      if (tries >= MAX_TRIES) {
-        const found = await identifyServer(address.address, options.authenticator) ??
+      if (attempts >= MAX_ATTEMPTS) {
+        const serverDescription = await identifyServer(address.address, options.authenticator) ??
           "something other than a node of this ring";
-        throw new Error(`${(error as Error).message} by ${found}`, { cause: error });
+        throw new Error(`${(error as Error).message} by ${serverDescription}`, { cause: error });
       }
     }
-    await pause(RETRY_MS * (1 + Math.random()));
+    await pause(RETRY_DELAY_MS * (1 + Math.random()));
   }
 }
 

@@ -27,6 +27,7 @@ export interface LockListener {
   /**
    * Reports whether a majority of the machines answers. Without one, this node can't get the lock.
    *
+   * @param reached How many of the `machines` answer.
    * @param waitsFor Why the node takes no part in the ring yet, if that is the cause.
    */
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void;

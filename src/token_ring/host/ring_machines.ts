@@ -26,7 +26,7 @@ export interface RingIdentity {
   readonly list: string;
   /**
    * Identifies the list and the lease. Each datagram carries it, to show whose node numbers it
-   * uses.
+   * uses. `group` is its name on the wire.
    */
   readonly group: number;
 }
@@ -41,7 +41,7 @@ export async function identifyRing(
 ): Promise<RingIdentity> {
   const list = await hashMachines(machines);
   const group = await hash(`${list.toHex()} ${leaseMs}`);
-  const number = new DataView(group.buffer).getBigUint64(0) >> 11n; // 53 bits
+  const number = new DataView(group.buffer).getBigUint64(0) >> 11n; // The top 53 bits, which fit a safe integer.
   return { ring: await computeRingId(machines), list: formatId(list), group: Number(number) };
 }
 
@@ -94,15 +94,15 @@ export function canonicalize(machines: readonly RingMachine[]): RingMachine[] {
       name,
       address: { host: normalizeHost(host), port },
     }))
-    .sort((one, other) => one.name < other.name ? -1 : 1);
+    .sort((a, b) => a.name < b.name ? -1 : 1);
 }
 
 function normalizeHost(host: string): string {
-  const plain = unmapHost(host.toLowerCase().replace(/\.$/, ""));
-  if (plain === "localhost") return "127.0.0.1";
-  return plain.includes(":")
-    ? URL.parse(`http://[${plain}]`)?.hostname.slice(1, -1) ?? plain
-    : plain;
+  const bareHost = unmapHost(host.toLowerCase().replace(/\.$/, ""));
+  if (bareHost === "localhost") return "127.0.0.1";
+  return bareHost.includes(":")
+    ? URL.parse(`http://[${bareHost}]`)?.hostname.slice(1, -1) ?? bareHost
+    : bareHost;
 }
 
 /** What a local client needs to connect to a node. */
@@ -114,7 +114,7 @@ export interface RingNodeAddress {
   readonly group: number;
   readonly machines?: readonly RingMachine[];
   readonly leaseMs: Millis;
-  /** Encrypts the connection if the ring is closed. */
+  /** Encrypts the connection if the ring has a secret. */
   readonly authenticator?: Authenticator | undefined;
 }
 
@@ -128,8 +128,8 @@ export async function localNodeAddress(
     readonly listen?: Address | undefined;
   },
 ): Promise<RingNodeAddress> {
-  const { name: node, address: listed } = machines[self]!;
-  const address = listen === undefined ? listed : toLocalAddress(listen);
+  const { name: node, address: listedAddress } = machines[self]!;
+  const address = listen === undefined ? listedAddress : toLocalAddress(listen);
   const { group } = await identifyRing(machines, leaseMs);
   return { node, address, group, machines, leaseMs, authenticator };
 }
@@ -158,39 +158,40 @@ async function hash(text: string): Promise<Uint8Array<ArrayBuffer>> {
 /** Resolves the addresses in a machines file. */
 export class RingDestinations {
   readonly #machines: readonly RingMachine[];
-  readonly #book: AddressBook;
+  readonly #addressBook: AddressBook;
   /** Cached by node for IP literals, which never change. The lookup is on the token's hot path. */
-  readonly #cached: (readonly Deno.NetAddr[] | null)[];
+  readonly #cachedAddresses: (readonly Deno.NetAddr[] | null)[];
 
   constructor(
     machines: readonly RingMachine[],
     socket: Pick<DatagramSocket, "address" | "onHeard">,
   ) {
     this.#machines = machines;
-    this.#book = new AddressBook(socket);
-    this.#cached = machines.map(({ address }) =>
-      isIP(address.host) === 0 ? null : this.#book.find(address).addresses
+    this.#addressBook = new AddressBook(socket);
+    this.#cachedAddresses = machines.map(({ address }) =>
+      isIP(address.host) === 0 ? null : this.#addressBook.find(address).addresses
     );
   }
 
   /** Returns a node's addresses; empty while its host name is being resolved. */
   resolve(node: ProcessId): readonly Deno.NetAddr[] {
-    return this.#cached[node] ?? this.#book.find(this.#machines[node]!.address).addresses;
+    return this.#cachedAddresses[node] ??
+      this.#addressBook.find(this.#machines[node]!.address).addresses;
   }
 
   /** Returns whether a machine in the file has this address. */
   isMachine({ host, port }: Address): boolean {
     return this.#machines.some(({ address }, node) =>
-      address.port === port && this.#isAt(node, host)
+      address.port === port && this.#resolvesTo(node, host)
     );
   }
 
   /** Returns whether a machine in the file has this IP address, at any port. */
   isHost(host: string): boolean {
-    return this.#machines.some((_, node) => this.#isAt(node, host));
+    return this.#machines.some((_, node) => this.#resolvesTo(node, host));
   }
 
-  #isAt(node: ProcessId, host: string): boolean {
+  #resolvesTo(node: ProcessId, host: string): boolean {
     return this.resolve(node).some(({ hostname }) => hostname === host);
   }
 }

@@ -13,7 +13,7 @@ export type { RingNodeStatus };
 export type { RingEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How often to check whether the node can hand over its address. */
-const POLL_MS: Millis = 100;
+const HANDOVER_POLL_MS: Millis = 100;
 
 /** How often to retry binding the TCP port, which a closed connection may block for a minute. */
 const BIND_RETRY_MS: Millis = 1000;
@@ -21,7 +21,7 @@ const BIND_RETRY_MS: Millis = 1000;
 export class RingNode extends TokenRingHost {
   #control: RingControl | null = null;
   #opening: Promise<void> = Promise.resolve();
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #bindRetryTimer: ReturnType<typeof setTimeout> | undefined;
   #leaving: Promise<void> | null = null;
   /** Runs the commands of other processes; null if the node doesn't accept commands. */
   user: CommandHandler | null = null;
@@ -51,7 +51,7 @@ export class RingNode extends TokenRingHost {
   }
 
   async #leave(): Promise<void> {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#bindRetryTimer);
     // Don't await anything before this: waiting clients must not get the lock.
     const dismissed = this.#control?.dismissAll();
     await this.#opening;
@@ -65,30 +65,28 @@ export class RingNode extends TokenRingHost {
     await super.close();
   }
 
-  /**
-   * Leaves the ring for another process to take over, as soon as the lock isn't held here.
-   *
-   * @param isWanted Returns whether the other process is still waiting.
-   */
-  async handOver(isWanted: () => boolean): Promise<void> {
-    while (this.isHolding && isWanted()) await pause(POLL_MS);
-    if (isWanted()) await this.leave();
+  /** Leaves the ring for another process to take over, as soon as the lock isn't held here. */
+  async handOver(isRequesterWaiting: () => boolean): Promise<void> {
+    while (this.isHolding && isRequesterWaiting()) await pause(HANDOVER_POLL_MS);
+    if (isRequesterWaiting()) await this.leave();
   }
 
-  async #openControl(options: TokenRingHostOptions, isFirst: boolean): Promise<void> {
+  async #openControl(options: TokenRingHostOptions, isFirstAttempt: boolean): Promise<void> {
     try {
       this.#control = await RingControl.listen(this, options.leaseMs, options.authenticator);
     } catch (error) {
-      if (isFirst) {
-        const found = await identifyServer(this.address, options.authenticator);
-        const owner = found === null ? "" : `, by ${found}`;
+      if (isFirstAttempt) {
+        const serverDescription = await identifyServer(this.address, options.authenticator);
+        const ownerSuffix = serverDescription === null ? "" : `, by ${serverDescription}`;
         const reason =
-          `${(error as Error).message} (TCP${owner}): other processes can't connect to this node ` +
+          `${
+            (error as Error).message
+          } (TCP${ownerSuffix}): other processes can't connect to this node ` +
           "yet";
         options.onEvent({ type: "warning", reason });
       }
       if (this.#leaving !== null) return;
-      this.#timer = setTimeout(() => {
+      this.#bindRetryTimer = setTimeout(() => {
         this.#opening = this.#openControl(options, false);
       }, BIND_RETRY_MS);
     }

@@ -22,20 +22,19 @@ import { MAX_TOKEN_BYTES, type RingDatagrams } from "../wire/ring_datagrams.ts";
 import type { RingMachine } from "./ring_machines.ts";
 
 /** The delay before reconnecting after a failure. */
-const RECONNECT_MS: Millis = 1000;
+const RECONNECT_DELAY_MS: Millis = 1000;
 
 export class RingTokenLink {
   readonly #name: string;
   readonly #machines: readonly RingMachine[];
   readonly #codecs: Pick<RingCodecs, "codecFor">;
   readonly #authenticator: Authenticator | undefined;
-  /** The current successor. */
-  #to: ProcessId | null = null;
+  #successor: ProcessId | null = null;
   #connection: TokenConnection | null = null;
-  #notBefore: Millis = -Infinity;
-  /** The last token sent. */
-  #epoch = 0;
-  #sequence = 0;
+  #reconnectAt: Millis = -Infinity;
+  /** The version of the last token sent. */
+  #lastEpoch = 0;
+  #lastSequence = 0;
 
   /**
    * @param name This node's name.
@@ -56,43 +55,43 @@ export class RingTokenLink {
   /** Sends a token. If this returns false, the caller must send it as a datagram. */
   send(to: ProcessId, message: TokenMessage): boolean {
     const { epoch, sequence } = message.token;
-    if (to !== this.#to) this.#switchTo(to);
-    const isRetransmission = sequence === this.#sequence && epoch === this.#epoch;
-    this.#epoch = epoch;
-    this.#sequence = sequence;
-    if (isRetransmission) this.#drop(); // A retransmission: the connection may be broken.
+    if (to !== this.#successor) this.#switchTo(to);
+    const isRetransmission = sequence === this.#lastSequence && epoch === this.#lastEpoch;
+    this.#lastEpoch = epoch;
+    this.#lastSequence = sequence;
+    if (isRetransmission) this.#dropConnection(); // A retransmission: the connection may be broken.
     else if (this.#connection === null) this.#open(to);
     return this.#connection?.send(message, this.#codecs.codecFor(to)) ?? false;
   }
 
   close(): void {
-    this.#drop();
-    this.#notBefore = Infinity;
+    this.#dropConnection();
+    this.#reconnectAt = Infinity;
   }
 
   #switchTo(to: ProcessId): void {
-    this.#drop();
-    this.#to = to;
-    this.#notBefore = -Infinity;
+    this.#dropConnection();
+    this.#successor = to;
+    this.#reconnectAt = -Infinity;
   }
 
   #open(to: ProcessId): void {
-    if (performance.now() < this.#notBefore) return;
+    if (performance.now() < this.#reconnectAt) return;
     const { name: node, address } = this.#machines[to]!;
     const { group } = this.#codecs.codecFor(to);
     const request = { type: "tokens", group, node, from: this.#name } as const;
     const connection = new TokenConnection(address, request, this.#authenticator, () => {
-      if (connection === this.#connection) this.#drop();
+      if (connection === this.#connection) this.#dropConnection();
     });
     this.#connection = connection;
   }
 
   /** Closes the connection, and allows a new one after a delay. */
-  #drop(): void {
+  #dropConnection(): void {
     if (this.#connection === null) return;
     const connection = this.#connection;
     this.#connection = null;
-    this.#notBefore = performance.now() + RECONNECT_MS;
+    this.#reconnectAt = performance.now() + RECONNECT_DELAY_MS;
     connection.close();
   }
 }
@@ -100,7 +99,7 @@ export class RingTokenLink {
 /** One connection, including the attempt to open it. */
 class TokenConnection {
   readonly #abort = new AbortController();
-  readonly #onEnd: () => void;
+  readonly #onClosed: () => void;
   #connection: ByteStream | null = null;
   /** Holds the one token being written. */
   readonly #buffer = new Uint8Array(HEADER_BYTES + MAX_TOKEN_BYTES);
@@ -115,9 +114,9 @@ class TokenConnection {
     address: Address,
     request: RingTokensRequest,
     authenticator: Authenticator | undefined,
-    onEnd: () => void,
+    onClosed: () => void,
   ) {
-    this.#onEnd = onEnd;
+    this.#onClosed = onClosed;
     void this.#run(address, request, authenticator);
   }
 
@@ -152,7 +151,7 @@ class TokenConnection {
     } catch {
       // The connection broke, or was never established.
     }
-    this.#onEnded();
+    this.#closeAndNotify();
   }
 
   /** Writes the frame whose message is in the buffer, up to `end`. */
@@ -160,17 +159,17 @@ class TokenConnection {
     writeFrameLength(this.#buffer, end - HEADER_BYTES);
     if (end !== this.#frame.length) this.#frame = this.#buffer.subarray(0, end);
     this.#isWriting = true;
-    connection.write(this.#frame).then(this.#onWritten, this.#onEnded);
+    connection.write(this.#frame).then(this.#onWritten, this.#closeAndNotify);
   }
 
-  readonly #onWritten = (count: number): void => {
+  readonly #onWritten = (bytesWritten: number): void => {
     this.#isWriting = false;
-    // After a partial write, the rest would have to wait for the receiver.
-    if (count < this.#frame.length) this.#onEnded();
+    // Close after a partial write, since the rest of the token would have to wait for the receiver.
+    if (bytesWritten < this.#frame.length) this.#closeAndNotify();
   };
 
-  readonly #onEnded = (): void => {
+  readonly #closeAndNotify = (): void => {
     this.close();
-    this.#onEnd();
+    this.#onClosed();
   };
 }

@@ -50,13 +50,16 @@ export class RingVoteFile {
   readonly path: string;
   readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
-  readonly #switched = new Map<string, SwitchedFile>();
+  readonly #switchedReports = new Map<string, SwitchedFile>();
   #contents: VoteFileContents & { readonly lists: StoredLists };
 
   /** How long the node must not vote, because an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
-  /** New tokens should have a higher epoch than this, because of other rings on this machine. */
+  /**
+   * New tokens should have a higher epoch than this, which comes from the state files of other
+   * rings on this machine.
+   */
   readonly otherFloor: number;
 
   /** A warning about the files that were found, if any. */
@@ -74,9 +77,9 @@ export class RingVoteFile {
     owner: VoteFileOwner,
     uptime = Deno.osUptime,
   ): Promise<RingVoteFile> {
-    const before = await readOwn(path, owner);
-    const own = before === null ? [] : [await recoverList(before, owner)];
-    return new RingVoteFile(path, owner, inherit(owner, own, []), uptime);
+    const storedContents = await readOwnFile(path, owner);
+    const ownFiles = storedContents === null ? [] : [await recoverList(storedContents, owner)];
+    return new RingVoteFile(path, owner, inherit(owner, ownFiles, []), uptime);
   }
 
   /**
@@ -87,38 +90,38 @@ export class RingVoteFile {
    * @throws {Error} if the node is still running with the other file.
    */
   static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
-    const before = await readOwn(path, owner);
-    const isFirst = before === null;
-    const own = isFirst ? [] : [await recoverList(before, owner)];
-    const unrelated: VoteFileContents[] = [];
+    const storedContents = await readOwnFile(path, owner);
+    const isFirstStart = storedContents === null;
+    const ownFiles = isFirstStart ? [] : [await recoverList(storedContents, owner)];
+    const unrelatedFiles: VoteFileContents[] = [];
     const predecessors: VoteFileContents[] = [];
-    const replaced: string[] = [];
+    const replacedPaths: string[] = [];
     using locks = new DisposableStack();
-    for (const [otherPath, found] of await readSiblingFiles(path)) {
-      if (found.node !== owner.node) {
-        if (isSameAddress(found, owner)) predecessors.push(found);
+    for (const [otherPath, sibling] of await readSiblingFiles(path)) {
+      if (sibling.node !== owner.node) {
+        if (isSameAddress(sibling, owner)) predecessors.push(sibling);
         continue;
       }
       // Older releases leave one file per list. The newest file shows which list the node last had.
-      const isNewer = isFirst ||
-        (found.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
-      const other = isNewer ? await recoverList(found, owner) : found;
+      const isNewer = isFirstStart ||
+        (sibling.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
+      const other = isNewer ? await recoverList(sibling, owner) : sibling;
       if (isSameRing(other, owner)) {
         locks.use(new VoteFileLock(otherPath, owner.node));
-        own.push(other);
-        replaced.push(otherPath);
-      } else unrelated.push(other);
+        ownFiles.push(other);
+        replacedPaths.push(otherPath);
+      } else unrelatedFiles.push(other);
     }
-    const inheritance = inherit(owner, own, unrelated, predecessors);
+    const inheritance = inherit(owner, ownFiles, unrelatedFiles, predecessors);
     const file = new RingVoteFile(path, owner, inheritance, Deno.osUptime);
-    for (const other of replaced) remove(other);
+    for (const other of replacedPaths) removeQuietly(other);
     return file;
   }
 
   private constructor(
     path: string,
     owner: VoteFileOwner,
-    { vote, lists, otherFloor, promised, warning }: Inheritance,
+    { vote, lists, otherFloor: otherRingsEpochFloor, promised, warning }: Inheritance,
     uptime: typeof Deno.osUptime,
   ) {
     if (lists.previous.length > MAX_PREVIOUS) {
@@ -129,13 +132,13 @@ export class RingVoteFile {
     }
     this.path = path;
     this.warning = warning;
-    this.otherFloor = otherFloor;
+    this.otherFloor = otherRingsEpochFloor;
     this.#lock = owner.lock;
     this.#uptime = uptime;
     const { ring, list, node, leaseMs } = owner;
     this.quarantineMs = Math.max(
       0,
-      ...promised.map((each) => remainingQuarantineMs(each, leaseMs, uptime())),
+      ...promised.map((file) => remainingQuarantineMs(file, leaseMs, uptime())),
     );
     this.#contents = {
       format: FORMAT,
@@ -164,8 +167,9 @@ export class RingVoteFile {
   }
 
   /**
-   * Waits until the rest of an earlier process's promise is no longer than this node's lease; the
-   * protocol waits out that part itself. Calls `warn` first if it has to wait.
+   * Waits out a promise that an earlier process made under a longer lease, until at most one
+   * current lease remains; the protocol waits for that part itself. Calls `warn` first if there is
+   * a wait.
    */
   async waitForLongerLease(warn: (reason: string) => void): Promise<void> {
     const excessMs = this.quarantineMs - this.#contents.leaseMs;
@@ -179,38 +183,39 @@ export class RingVoteFile {
 
   /**
    * Switches the state files of removed machines to this list, if they are in this folder and not
-   * in use. A switched machine that is restarted with its old list waits for this one. Each file is
-   * returned only once.
+   * in use. If such a machine is restarted with its old list, it then has to wait for a majority of
+   * this list. Each file is reported only once.
    *
    * @throws {VoteFileError} if a file can't be read or written.
    */
   async switchStopped(): Promise<SwitchedFile[]> {
     const { lists: { current, previous }, leaseMs } = this.#contents;
-    const listed = current.map(lineName);
-    const lines = [...previous, ...this.#switched.values().flatMap((file) => file.previous)].flat();
-    // Older releases don't take the lock, so it proves nothing about them. Their files have no
-    // lists.
+    const listedNames = current.map(lineName);
+    const lines = [...previous, ...this.#switchedReports.values().flatMap((file) => file.previous)]
+      .flat();
+    // Skip files without lists. They are from older releases, which don't take the file lock and so
+    // may still be running.
     const isRemoved = (
       file: VoteFileContents | null,
     ): file is VoteFileContents & { readonly lists: StoredLists } =>
-      file?.lists !== undefined && !listed.includes(file.node) &&
+      file?.lists !== undefined && !listedNames.includes(file.node) &&
       file.lists.own.some((line) => lines.includes(line));
-    const found: SwitchedFile[] = [];
-    for (const [path, unlocked] of await readSiblingFiles(this.path)) {
-      if (this.#switched.has(path) || !isRemoved(unlocked)) continue;
+    const reports: SwitchedFile[] = [];
+    for (const [path, contentsBeforeLock] of await readSiblingFiles(this.path)) {
+      if (this.#switchedReports.has(path) || !isRemoved(contentsBeforeLock)) continue;
       using lock = VoteFileLock.tryAcquire(path);
       if (lock === null) continue;
-      const file = await read(path);
+      const file = await readVoteFile(path);
       if (!isRemoved(file)) continue;
       const { reported, stored } = listsAfterSwitch(file, current);
       if (stored.previous.length > MAX_PREVIOUS) continue;
       write(path, { ...file, lists: stored }, lock);
       const quarantineMs = remainingQuarantineMs(file, leaseMs, this.#uptime());
-      const switched = { ...reported, own: stored.own, quarantineMs };
-      this.#switched.set(path, switched);
-      found.push(switched);
+      const report = { ...reported, own: stored.own, quarantineMs };
+      this.#switchedReports.set(path, report);
+      reports.push(report);
     }
-    return found;
+    return reports;
   }
 
   /**
@@ -300,14 +305,14 @@ export function defaultVotePath(list: string, node: string): string | null {
  */
 function votePathForRoot(userPath: string): string {
   const { homedir } = process.getBuiltinModule("node:os").userInfo();
-  const own = join(homedir, ".local", "state", "mpcomm", "tokenring", basename(userPath));
+  const rootPath = join(homedir, ".local", "state", "mpcomm", "tokenring", basename(userPath));
   const folder = dirname(userPath);
-  if (fileOwner(folder) === null) return own;
+  if (fileOwner(folder) === null) return rootPath;
   const hasRootOwnedFiles = Array.from(Deno.readDirSync(folder))
     .some(({ name }) => fileOwner(join(folder, name)) === 0);
-  return hasRootOwnedFiles || (fileOwner(userPath) !== null && fileOwner(own) === null)
+  return hasRootOwnedFiles || (fileOwner(userPath) !== null && fileOwner(rootPath) === null)
     ? userPath
-    : own;
+    : rootPath;
 }
 
 /** Returns the owner's UID, or null if the file doesn't exist. */
@@ -326,15 +331,15 @@ function fileOwner(path: string): number | null {
  * way: after a reboot, the machine has been up for longer than any support lasts.
  */
 function remainingQuarantineMs(
-  before: VoteFileContents,
+  storedContents: VoteFileContents,
   leaseMs: Millis,
   uptimeSeconds: number,
 ): Millis {
-  const until = before.supportsUntilSeconds;
-  return until !== null && uptimeSeconds >= until ? 0 : Math.max(before.leaseMs, leaseMs);
+  const until = storedContents.supportsUntilSeconds;
+  return until !== null && uptimeSeconds >= until ? 0 : Math.max(storedContents.leaseMs, leaseMs);
 }
 
-async function read(path: string): Promise<VoteFileContents | null> {
+async function readVoteFile(path: string): Promise<VoteFileContents | null> {
   let bytes: Uint8Array | null;
   try {
     bytes = await readBoundedFile(path, MAX_FILE_BYTES);
@@ -360,8 +365,11 @@ export function parseVoteFile(bytes: Uint8Array): VoteFileContents {
 }
 
 /** Reads a file that must belong to this node. */
-async function readOwn(path: string, { node }: VoteFileOwner): Promise<VoteFileContents | null> {
-  const contents = await read(path);
+async function readOwnFile(
+  path: string,
+  { node }: VoteFileOwner,
+): Promise<VoteFileContents | null> {
+  const contents = await readVoteFile(path);
   if (contents === null || contents.node === node) return contents;
   throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
 }
@@ -378,13 +386,13 @@ function modifiedAt(path: string): number {
 /** Returns the paths and contents of the other state files in the same folder. */
 async function readSiblingFiles(path: string): Promise<[string, VoteFileContents][]> {
   const folder = dirname(path);
-  const found: [string, VoteFileContents][] = [];
+  const siblings: [string, VoteFileContents][] = [];
   try {
     for (const { name } of Deno.readDirSync(folder)) {
       if (name.startsWith(".") || !name.endsWith(".json") || name === basename(path)) continue;
-      const other = join(folder, name);
-      const contents = await read(other).catch(unlessTransient(null));
-      if (contents !== null) found.push([other, contents]);
+      const siblingPath = join(folder, name);
+      const contents = await readVoteFile(siblingPath).catch(unlessTransient(null));
+      if (contents !== null) siblings.push([siblingPath, contents]);
     }
   } catch (error) {
     if (error instanceof VoteFileError) throw error;
@@ -392,11 +400,11 @@ async function readSiblingFiles(path: string): Promise<[string, VoteFileContents
       throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
     }
   }
-  return found;
+  return siblings;
 }
 
 /** Removes a file whose vote has been copied. A failure is harmless. */
-function remove(path: string): void {
+function removeQuietly(path: string): void {
   try {
     Deno.removeSync(path);
   } catch {

@@ -31,8 +31,7 @@ export interface SleepClocks {
 /** Compares the machine's clocks on each call, which takes less than a microsecond. */
 export class SleepDetector {
   readonly #clocks: SleepClocks;
-  #aheadMs: Millis = 0;
-  /** How far the uptime is ahead of `performance.now()`. */
+  #wallAheadMs: Millis = 0;
   #uptimeAheadMs: Millis;
 
   constructor(clocks: Partial<SleepClocks> = {}) {
@@ -41,23 +40,23 @@ export class SleepDetector {
       uptime: clocks.uptime ?? Deno.osUptime,
       monotonic: clocks.monotonic ?? (() => performance.now()),
     };
-    this.#uptimeAheadMs = this.#compareUptime();
+    this.#uptimeAheadMs = this.#measureUptimeAheadMs();
   }
 
   /** Returns how long the machine has slept since the last call. */
   sleptMs(): Millis {
     const { wall } = this.#clocks;
     wall.now();
-    const jumpMs = wall.aheadMs - this.#aheadMs;
+    const jumpMs = wall.aheadMs - this.#wallAheadMs;
     if (jumpMs <= 0) return 0;
-    this.#aheadMs = wall.aheadMs;
-    const uptimeAheadMs = this.#compareUptime();
-    const grownMs = uptimeAheadMs - this.#uptimeAheadMs;
+    this.#wallAheadMs = wall.aheadMs;
+    const uptimeAheadMs = this.#measureUptimeAheadMs();
+    const uptimeJumpMs = uptimeAheadMs - this.#uptimeAheadMs;
     this.#uptimeAheadMs = uptimeAheadMs;
-    return jumpMs >= MIN_CLOCK_STEP_MS && grownMs < jumpMs / 2 ? 0 : jumpMs;
+    return jumpMs >= MIN_CLOCK_STEP_MS && uptimeJumpMs < jumpMs / 2 ? 0 : jumpMs;
   }
 
-  #compareUptime(): Millis {
+  #measureUptimeAheadMs(): Millis {
     return 1000 * this.#clocks.uptime() - this.#clocks.monotonic();
   }
 }

@@ -20,14 +20,15 @@ import {
  * covers all additions in rings of up to 11 machines, and additions of one or two machines in rings
  * of up to 45.
  */
-const MAX_GUESSES = 1024;
+const MAX_LIST_GUESSES = 1024;
 
 /** The initial state of a new process. */
 export interface Inheritance {
   readonly vote: Vote;
   readonly lists: StoredLists;
   /**
-   * Above the epochs in other rings' files that `lists.floor` doesn't cover; 0 without such files.
+   * An epoch above those in other rings' files that `lists.floor` doesn't cover; 0 without such
+   * files.
    */
   readonly otherFloor: number;
   /** The files whose processes may have promised support that this process must honor. */
@@ -65,7 +66,7 @@ export async function recoverList(
   if (contents.lists !== undefined) return contents;
   const ring = contents.ring === owner.list ? owner.ring : contents.machines;
   if (ring === undefined) return contents;
-  for (const machines of sublists(owner.machines, owner.node).take(MAX_GUESSES)) {
+  for (const machines of sublists(owner.machines, owner.node).take(MAX_LIST_GUESSES)) {
     if (await computeRingId(machines) !== ring) continue;
     const lists = { ...initialLists(owner), current: toLines(machines), isUsed: true };
     return { ...contents, machines: ring, lists };
@@ -76,44 +77,53 @@ export async function recoverList(
 /**
  * Merges the files.
  *
- * @param own The node's files in this ring, with any list.
+ * @param ownFiles The node's files in this ring, with any list.
  * @param unrelated Files of a node with the same name that may or may not be from this ring. They
- * all raise the floor, since a floor that is too high is harmless.
+ * all raise the epoch floor, since a floor that is too high is harmless.
  * @param predecessors Files of nodes with other names that had this node's address.
  */
 export function inherit(
   owner: VoteFileOwner,
-  own: readonly VoteFileContents[],
+  ownFiles: readonly VoteFileContents[],
   unrelated: readonly VoteFileContents[],
   predecessors: readonly VoteFileContents[] = [],
 ): Inheritance {
   // The first release's files don't name their ring. A vote that is too high is safe for any ring.
-  const highest = Math.max(-1, ...own.map(({ epoch }) => epoch));
+  const highestEpoch = Math.max(-1, ...ownFiles.map(({ epoch }) => epoch));
   const votes = [
-    ...own,
-    ...unrelated.filter(({ machines, epoch }) => machines === undefined && epoch > highest)
+    ...ownFiles,
+    ...unrelated.filter(({ machines, epoch }) => machines === undefined && epoch > highestEpoch)
       .map((other) => ({ ...other, leaseMs: owner.leaseMs })),
   ];
-  const others = own.length === 0 ? unrelated.filter(({ machines }) => machines !== undefined) : [];
+  const otherRingFiles = ownFiles.length === 0
+    ? unrelated.filter(({ machines }) => machines !== undefined)
+    : [];
   let lists = initialLists(owner);
-  for (const file of own) lists = mergeLists(lists, listsAfter(file, owner));
-  const otherFloor = Math.max(0, ...[...unrelated, ...predecessors].map(floorAfter));
+  for (const file of ownFiles) lists = mergeLists(lists, listsAfterChange(file, owner));
+  const otherFloor = Math.max(0, ...[...unrelated, ...predecessors].map(epochFloorAfter));
   // Only at the first start: later, a higher floor would supersede a running ring's token at each
   // restart.
-  if (own.length === 0) {
-    const floors = [...others, ...predecessors].map(floorAfter);
+  if (ownFiles.length === 0) {
+    const floors = [...otherRingFiles, ...predecessors].map(epochFloorAfter);
     lists = { ...lists, floor: Math.max(lists.floor, ...floors) };
   }
-  const last = votes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
+  const latestVote = votes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
     { ring: owner.list, epoch: 0, candidate: 0 };
-  const { epoch, candidate } = last.ring === owner.list ? last : renumberedVote(last, owner.self);
-  const unknown = [...own, ...others].filter((file) => hasUnknownList(file, owner));
+  const { epoch, candidate } = latestVote.ring === owner.list
+    ? latestVote
+    : renumberedVote(latestVote, owner.self);
+  const unknownListFiles = [...ownFiles, ...otherRingFiles].filter((file) =>
+    hasUnknownList(file, owner)
+  );
   return {
     vote: { epoch, candidate },
     lists,
-    otherFloor: own.length === 0 ? 0 : otherFloor,
-    promised: [...votes, ...unknown.map((other) => ({ ...other, leaseMs: owner.leaseMs }))],
-    warning: unknown.length === 0 ? null : unknownListWarning(owner.node),
+    otherFloor: ownFiles.length === 0 ? 0 : otherFloor,
+    promised: [
+      ...votes,
+      ...unknownListFiles.map((other) => ({ ...other, leaseMs: owner.leaseMs })),
+    ],
+    warning: unknownListFiles.length === 0 ? null : unknownListWarning(owner.node),
   };
 }
 
@@ -142,7 +152,7 @@ function hasUnknownList({ lists, machines }: VoteFileContents, { ring }: VoteFil
   return lists === undefined && machines !== undefined && machines !== ring;
 }
 
-function floorAfter({ epoch, lists }: VoteFileContents): number {
+function epochFloorAfter({ epoch, lists }: VoteFileContents): number {
   return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
 }
 
@@ -153,38 +163,44 @@ function initialLists({ machines, node, bound }: VoteFileOwner): StoredLists {
 }
 
 /** Returns a file's lists after a change to the owner's list. */
-function listsAfter(file: VoteFileContents, owner: VoteFileOwner): StoredLists {
-  const first = initialLists(owner);
+function listsAfterChange(file: VoteFileContents, owner: VoteFileOwner): StoredLists {
+  const initial = initialLists(owner);
   const { lists, machines } = file;
   if (lists === undefined) {
-    return { ...first, isUsed: true, floor: hasUnknownList(file, owner) ? floorAfter(file) : 0 };
+    return {
+      ...initial,
+      isUsed: true,
+      floor: hasUnknownList(file, owner) ? epochFloorAfter(file) : 0,
+    };
   }
   if (machines === owner.ring) return lists;
-  const isNewList = (list: readonly string[]) => list.join("\n") === first.current.join("\n");
+  const isNewList = (list: readonly string[]) => list.join("\n") === initial.current.join("\n");
   const state = afterListChange({ ...lists, vote: file }, lists.current, isNewList);
   return { ...lists, ...state, earlier: [machines ?? file.ring, ...lists.earlier] };
 }
 
-/** Returns `one` with the history of `other` added. */
-function mergeLists(one: StoredLists, other: StoredLists): StoredLists {
-  const previous = [...one.previous, ...other.previous];
+/** Returns `base` with the history of `addition` added. */
+function mergeLists(base: StoredLists, addition: StoredLists): StoredLists {
+  const previous = [...base.previous, ...addition.previous];
   return {
-    current: one.current,
+    current: base.current,
     previous: [...new Map(previous.map((list) => [list.join("\n"), list])).values()],
-    floor: Math.max(one.floor, other.floor),
-    isUsed: one.isUsed || other.isUsed,
-    own: [...new Set([...one.own, ...other.own])].slice(0, MAX_PREVIOUS),
-    earlier: [...new Set([...one.earlier, ...other.earlier])].slice(0, MAX_EARLIER),
-    bound: one.bound,
+    floor: Math.max(base.floor, addition.floor),
+    isUsed: base.isUsed || addition.isUsed,
+    own: [...new Set([...base.own, ...addition.own])].slice(0, MAX_PREVIOUS),
+    earlier: [...new Set([...base.earlier, ...addition.earlier])].slice(0, MAX_EARLIER),
+    bound: base.bound,
   };
 }
 
 /** Yields the subsets of `machines` that contain `node`, largest first. */
 function* sublists(machines: readonly RingMachine[], node: string): Generator<RingMachine[]> {
-  const own = machines.filter(({ name }) => name === node);
-  const others = machines.filter(({ name }) => name !== node);
-  for (let removed = 0; removed <= others.length; removed++) {
-    for (const rest of without(others, removed, others.length)) yield [...own, ...rest];
+  const ownMachines = machines.filter(({ name }) => name === node);
+  const otherMachines = machines.filter(({ name }) => name !== node);
+  for (let removedCount = 0; removedCount <= otherMachines.length; removedCount++) {
+    for (const rest of subsetsWithout(otherMachines, removedCount, otherMachines.length)) {
+      yield [...ownMachines, ...rest];
+    }
   }
 }
 
@@ -192,7 +208,13 @@ function* sublists(machines: readonly RingMachine[], node: string): Generator<Ri
  * Yields all ways to remove `count` of the items before `end`. Later items are removed first,
  * because machines are mostly added at the end.
  */
-function* without<T>(items: readonly T[], count: number, end: number): Generator<readonly T[]> {
+function* subsetsWithout<T>(
+  items: readonly T[],
+  count: number,
+  end: number,
+): Generator<readonly T[]> {
   if (count === 0) return yield items;
-  for (let i = end - 1; i >= count - 1; i--) yield* without(items.toSpliced(i, 1), count - 1, i);
+  for (let i = end - 1; i >= count - 1; i--) {
+    yield* subsetsWithout(items.toSpliced(i, 1), count - 1, i);
+  }
 }

@@ -50,7 +50,7 @@ export interface TokenRingHostOptions {
    * Names of machines that are permanently gone, and are no longer listed with the same address.
    */
   readonly dead?: readonly string[] | undefined;
-  /** Whether this node makes way for a permanent one. */
+  /** Whether this node hands its address over to a permanent node on request. */
   readonly isTemporary?: boolean;
   /** Authenticates peers; by default all are admitted. */
   readonly authenticator?: Authenticator | undefined;
@@ -59,7 +59,7 @@ export interface TokenRingHostOptions {
 }
 
 export type RingEvent =
-  /** The token has arrived. */
+  /** The token has arrived. `value` is its sequence number, as in the JSON output. */
   | { readonly type: "token"; readonly value: number; readonly epoch: number }
   | { readonly type: "view"; readonly number: number; readonly members: readonly string[] }
   /** Whether a majority answers. */
@@ -84,13 +84,13 @@ export interface RingStats extends RingNodeStatus, DatagramCounts {
 }
 
 /** How often to check whether the machine has slept. */
-const SLEEP_CHECK_MS: Millis = 100;
+const SLEEP_CHECK_INTERVAL_MS: Millis = 100;
 
 /** A wait for a list change is reported once its reason has been the same for this long. */
-const WAIT_WARNING_MS: Millis = 1000;
+const WAIT_WARNING_DELAY_MS: Millis = 1000;
 
-/** A new ring waits this long for silent machines. */
-const SILENT_START_MS: Millis = 1000;
+/** A new ring delays its first token for this long if some machines are silent. */
+const FIRST_TOKEN_DELAY_MS: Millis = 1000;
 
 /** How often a node that waits for its previous list looks for the state files of stopped machines. */
 const SWITCH_RETRY_MS: Millis = 500;
@@ -99,40 +99,40 @@ const SWITCH_RETRY_MS: Millis = 500;
  * If the ages of two rings differ by less than this, both stop. Otherwise network delay could make
  * each ring consider itself the older one.
  */
-const SAME_AGE_MS: Millis = 250;
+const AGE_TOLERANCE_MS: Millis = 250;
 
 export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #options: TokenRingHostOptions;
   readonly #socket: DatagramSocket;
-  readonly #lists: ListExchange;
+  readonly #listExchange: ListExchange;
   readonly #destinations: RingDestinations;
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
   readonly #fileLock: DisposableStack;
-  readonly #names: ListNames;
+  readonly #listTranslator: ListNames;
   /** The current wait for a list change, and whether the user has been warned of it. */
-  #wait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
+  #listWait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
   /** When to look for stopped machines next; Infinity during a search. */
-  #switchAt: Millis = 0;
+  #stoppedSearchAt: Millis = 0;
   /** When the node first had a quorum. */
   #quorumSince: Millis | null = null;
   /** Whether the node uses this list for the first time and hasn't been given `start`. */
   #isNewList: boolean;
   readonly #ring: TokenRing;
-  readonly #left = Promise.withResolvers<void>();
-  readonly #failed = Promise.withResolvers<never>();
+  readonly #leaveFinished = Promise.withResolvers<void>();
+  readonly #failure = Promise.withResolvers<never>();
   readonly #events = new CallbackQueue();
   readonly #requests = new LockRequests(this.#events);
   readonly #acks = new DelayedAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
-  #reached = 1;
+  #reachableCount = 1;
   /** When the last message arrived. */
   #receivedAt: Millis = -Infinity;
-  readonly #sleep = new SleepDetector();
+  readonly #sleepDetector = new SleepDetector();
   #sleepCheckAt: Millis = -Infinity;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
-  #isExitUnsaved = false;
+  #hasFailedToRecordExit = false;
 
   /** The number of malformed datagrams. */
   malformed = 0;
@@ -166,8 +166,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       if (voteFile.warning !== null) warn(voteFile.warning);
       await voteFile.waitForLongerLease(warn);
       host = new this(options, group, socket, voteFile, fileLock);
-      const ignored = host.#names.warnIgnoredDead(options.dead ?? []);
-      if (ignored !== null) warn(ignored);
+      const deadNamesWarning = host.#listTranslator.warnIgnoredDead(options.dead ?? []);
+      if (deadNamesWarning !== null) warn(deadNamesWarning);
       socket.scheduleTurn();
       return host;
     } catch (error) {
@@ -191,10 +191,10 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#socket = socket;
     this.#voteFile = voteFile;
     this.#fileLock = fileLock;
-    this.#names = new ListNames(machines, voteFile.lists);
+    this.#listTranslator = new ListNames(machines, voteFile.lists);
     this.#isNewList = !voteFile.lists.isUsed || voteFile.lists.previous.length > 0;
     this.#destinations = new RingDestinations(machines, socket);
-    this.#lists = new ListExchange({
+    this.#listExchange = new ListExchange({
       self,
       machines,
       leaseMs,
@@ -213,17 +213,22 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       },
       ageMs: () => this.#ring.status.hasQuorum && this.#ring.listWait === null ? this.#ageMs : null,
       sawOtherList: (sender, list, ageMs) => {
-        const other = this.#names.learn(sender, list);
-        if (other === null) return;
-        const isOlder = ageMs !== undefined && ageMs + SAME_AGE_MS > this.#ageMs;
-        this.#feed(() => {
-          if (isOlder) this.#ring.sawOlderRing(other.sender, other.list, this.#now());
-          else this.#ring.sawOtherList(other.sender, other.list, this.#now());
+        const remoteList = this.#listTranslator.learn(sender, list);
+        if (remoteList === null) return;
+        const isOlder = ageMs !== undefined && ageMs + AGE_TOLERANCE_MS > this.#ageMs;
+        this.#applyInput(() => {
+          if (isOlder) this.#ring.sawOlderRing(remoteList.sender, remoteList.list, this.#now());
+          else this.#ring.sawOtherList(remoteList.sender, remoteList.list, this.#now());
         });
       },
     });
-    this.#tokenLink = new RingTokenLink(this.name, machines, this.#lists, options.authenticator);
-    this.#failed.promise.catch(() => {}); // Callers that await `failed` still get the error.
+    this.#tokenLink = new RingTokenLink(
+      this.name,
+      machines,
+      this.#listExchange,
+      options.authenticator,
+    );
+    this.#failure.promise.catch(() => {}); // Callers that await `failed` still get the error.
     this.#ring = new TokenRing(
       {
         self,
@@ -234,9 +239,9 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         paceMs,
         vote,
         isQuarantined: quarantineMs > 0,
-        silentStartMs: SILENT_START_MS,
+        silentStartMs: FIRST_TOKEN_DELAY_MS,
         otherFloor: voteFile.otherFloor,
-        history: this.#names.history(options.dead ?? []),
+        history: this.#listTranslator.history(options.dead ?? []),
       },
       this,
       new Random([incarnation, self]),
@@ -266,11 +271,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    * Describes how this node's configuration differs from a client's, which is given by its list ID
    * and optionally in full. Returns null if they match.
    */
-  describeMismatch(group: number, theirs?: RingConfig): string | null {
-    if (this.#lists.knows(group)) return null;
-    return theirs === undefined
+  describeMismatch(group: number, clientConfig?: RingConfig): string | null {
+    if (this.#listExchange.knows(group)) return null;
+    return clientConfig === undefined
       ? "it has another machines file, or another --lease"
-      : describeDifferences(this.#options, theirs);
+      : describeDifferences(this.#options, clientConfig);
   }
 
   /** Whether a local client holds the lock. */
@@ -293,12 +298,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   /** Rejects if the node can't store its vote. The node then stops sending. */
   get failed(): Promise<never> {
-    return this.#failed.promise;
+    return this.#failure.promise;
   }
 
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
-    const waitsFor = this.#waitsFor;
+    const waitsFor = this.#waitDescription;
     return {
       node: this.name,
       isStarted,
@@ -308,7 +313,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       holder: this.#holder === null ? null : this.#nodeName(this.#holder.node),
       fence: this.#holder?.fence ?? null,
       hasQuorum,
-      reached: this.#reached,
+      reached: this.#reachableCount,
       machines: this.#options.machines.length,
       waiting: this.#requests.waiting,
       malformed: this.malformed,
@@ -325,12 +330,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   /** Requests the creation of a token. Does nothing if one exists. */
   start(): void {
     this.#isNewList = false;
-    this.#feed(() => this.#ring.start(this.#now()));
+    this.#applyInput(() => this.#ring.start(this.#now()));
   }
 
   lock(listener: LockListener): LockHandle {
     const request = this.#requests.add(listener);
-    this.#feed(() => this.#ring.lock(request, this.#now()));
+    this.#applyInput(() => this.#ring.lock(request, this.#now()));
     this.#notifyWaiter(listener, request);
     return this.#createHandle(request);
   }
@@ -342,8 +347,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   async leave(): Promise<void> {
     if (!this.#isClosed) {
       this.#requests.cancelAll();
-      this.#feed(() => this.#ring.leave(this.#now()));
-      await Promise.race([this.#left.promise, this.failed.catch(() => {})]);
+      this.#applyInput(() => this.#ring.leave(this.#now()));
+      await Promise.race([this.#leaveFinished.promise, this.failed.catch(() => {})]);
       this.#recordExit();
     }
     await this.close();
@@ -354,7 +359,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    * one lease.
    */
   get isExitUnsaved(): boolean {
-    return this.#isExitUnsaved;
+    return this.#hasFailedToRecordExit;
   }
 
   /** Stops immediately, as if killed. */
@@ -370,7 +375,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
     if (this.#isClosed) return;
-    const decoded = this.#lists.decode(bytes, from);
+    const decoded = this.#listExchange.decode(bytes, from);
     if (decoded === "malformed") this.malformed++;
     else if (decoded !== null) this.#dispatch(decoded);
   }
@@ -378,7 +383,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   /** Handles a message received over TCP. Returns whether it was valid. */
   receiveFrame(bytes: Uint8Array): boolean {
     if (this.#isClosed) return false;
-    const decoded = this.#lists.decode(bytes);
+    const decoded = this.#listExchange.decode(bytes);
     if (decoded === null || decoded === "malformed") {
       this.malformed++;
       return false;
@@ -388,7 +393,10 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     return true;
   }
 
-  /** Returns whether the protocol's deadline is earlier than the timer. */
+  /**
+   * Returns whether the protocol's deadline is earlier than the timer. A turn is one batch of input
+   * from the event loop.
+   */
   needsTurn(): boolean {
     return this.#ring.deadline < this.#timer.at;
   }
@@ -402,8 +410,10 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       this.#events.runAll();
     }
     this.#reportWait(now);
-    if (now >= this.#switchAt && this.#shouldSwitchStopped) void this.#switchStopped();
-    this.#schedule(now);
+    if (now >= this.#stoppedSearchAt && this.#shouldSwitchStopped) {
+      void this.#switchStoppedMachines();
+    }
+    this.#scheduleNextTurn(now);
   }
 
   // --- TokenRingOutbox
@@ -415,11 +425,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   store(vote: Vote): void {
-    this.#write(() => this.#voteFile.store(vote));
+    this.#persist(() => this.#voteFile.store(vote));
   }
 
   storeList(floor: number, isComplete: boolean): void {
-    this.#write(() => this.#voteFile.storeList(floor, isComplete));
+    this.#persist(() => this.#voteFile.storeList(floor, isComplete));
   }
 
   arrived({ epoch, sequence }: Token): void {
@@ -434,11 +444,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   quorum(hasQuorum: boolean, reached: number): void {
     const machines = this.#options.machines.length;
     const needed = Math.floor(machines / 2) + 1;
-    // A node that answered a moment ago may be about to leave.
+    // Keep the count consistent with `hasQuorum`: a node that answered a moment ago may be about to
+    // leave.
     reached = hasQuorum ? Math.max(reached, needed) : Math.min(reached, needed - 1);
-    this.#reached = reached;
+    this.#reachableCount = reached;
     if (hasQuorum) this.#quorumSince ??= performance.now();
-    const waitsFor = this.#waitsFor;
+    const waitsFor = this.#waitDescription;
     this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
     this.#requests.quorum(hasQuorum, reached, machines, waitsFor);
   }
@@ -462,7 +473,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   left(): void {
-    this.#left.resolve();
+    this.#leaveFinished.resolve();
   }
 
   // --- locks
@@ -480,7 +491,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     const wasHolder = this.#requests.remove(request);
     if (wasHolder === null) return;
     if (wasHolder) this.#setHolder(null);
-    this.#feed(() => this.#ring.unlock(request, this.#now()));
+    this.#applyInput(() => this.#ring.unlock(request, this.#now()));
   }
 
   /** Notifies a new waiter of what is blocking it. */
@@ -488,8 +499,9 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     const { hasQuorum } = this.#ring.status;
     const { machines, self } = this.#options;
     if (!this.#requests.isWaiting(request)) return;
-    if (hasQuorum === false) listener.quorum(false, this.#reached, machines.length, this.#waitsFor);
-    else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
+    if (hasQuorum === false) {
+      listener.quorum(false, this.#reachableCount, machines.length, this.#waitDescription);
+    } else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
   }
 
   /** Updates the lock's holder after a heartbeat from another node. */
@@ -508,9 +520,9 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   // --- list changes
 
-  get #waitsFor(): string | undefined {
+  get #waitDescription(): string | undefined {
     const { listWait } = this.#ring;
-    return listWait === null ? undefined : this.#names.describe(listWait);
+    return listWait === null ? undefined : this.#listTranslator.describe(listWait);
   }
 
   get #ageMs(): Millis {
@@ -526,13 +538,15 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       this.#ring.isListViable && this.#options.stateFile === undefined;
   }
 
-  async #switchStopped(): Promise<void> {
-    this.#switchAt = Infinity;
+  async #switchStoppedMachines(): Promise<void> {
+    this.#stoppedSearchAt = Infinity;
     try {
       for (const file of await this.#voteFile.switchStopped()) {
-        this.#feed(() => this.#ring.switched(this.#names.toStoppedMachine(file), this.#now()));
+        this.#applyInput(() =>
+          this.#ring.switched(this.#listTranslator.toStoppedMachine(file), this.#now())
+        );
       }
-      this.#switchAt = performance.now() + SWITCH_RETRY_MS;
+      this.#stoppedSearchAt = performance.now() + SWITCH_RETRY_MS;
     } catch (error) {
       // No retry. The warning about the wait lists the alternatives.
       if (!this.#isClosed) this.#emit({ type: "warning", reason: (error as Error).message });
@@ -541,12 +555,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   /** Warns the user about a wait for a list change, unless it ends quickly. */
   #reportWait(now: Millis): void {
-    const text = this.#waitsFor;
-    if (text !== this.#wait?.text) {
-      this.#wait = text === undefined ? null : { text, since: now, isReported: false };
+    const text = this.#waitDescription;
+    if (text !== this.#listWait?.text) {
+      this.#listWait = text === undefined ? null : { text, since: now, isReported: false };
     }
-    const wait = this.#wait;
-    if (wait === null || wait.isReported || now < wait.since + WAIT_WARNING_MS) return;
+    const wait = this.#listWait;
+    if (wait === null || wait.isReported || now < wait.since + WAIT_WARNING_DELAY_MS) return;
     wait.isReported = true;
     this.#emit({ type: "warning", reason: wait.text });
   }
@@ -554,7 +568,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   // --- turns
 
   /** Feeds the protocol an input other than a datagram. */
-  #feed(input: () => void): void {
+  #applyInput(input: () => void): void {
     if (this.#isClosed) return;
     input();
     this.#events.runAll();
@@ -574,8 +588,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     const now = performance.now();
     // While no lease is needed, an occasional check is enough, which keeps token passing fast.
     if (this.#requests.isEmpty && now < this.#sleepCheckAt) return now;
-    this.#sleepCheckAt = now + SLEEP_CHECK_MS;
-    const sleptMs = this.#sleep.sleptMs();
+    this.#sleepCheckAt = now + SLEEP_CHECK_INTERVAL_MS;
+    const sleptMs = this.#sleepDetector.sleptMs();
     if (sleptMs > 0) this.#ring.slept(sleptMs, now);
     return now;
   }
@@ -583,7 +597,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   /**
    * Sets the node's only timer. Firing early is harmless, because the deadline is checked again.
    */
-  #schedule(now: Millis): void {
+  #scheduleNextTurn(now: Millis): void {
     const at = this.#ring.deadline;
     if (at <= now) this.#socket.scheduleTurn();
     else this.#timer.set(at, now);
@@ -602,18 +616,18 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   #transmit(to: ProcessId, message: RingMessage): void {
     if (message.type === "token" && this.#tokenLink.send(to, message)) return;
     for (const destination of this.#destinations.resolve(to)) {
-      this.#socket.send(this.#lists.codecFor(to).encode(message), destination);
+      this.#socket.send(this.#listExchange.codecFor(to).encode(message), destination);
     }
   }
 
-  #write(store: () => void): void {
+  #persist(store: () => void): void {
     if (this.#isClosed) return;
     try {
       store();
     } catch (error) {
       // Further promises could be forgotten after a restart, so stop sending.
       this.#isClosed = true;
-      this.#events.add(() => this.#failed.reject(error));
+      this.#events.add(() => this.#failure.reject(error));
     }
   }
 
@@ -624,7 +638,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     try {
       this.#voteFile.recordExit(supportsUntil - performance.now());
     } catch (error) {
-      this.#isExitUnsaved = true;
+      this.#hasFailedToRecordExit = true;
       this.#emit({ type: "warning", reason: (error as Error).message });
     }
   }

@@ -1,4 +1,7 @@
-/** The stored format of a node's state file. */
+/**
+ * The stored format of a node's state file. The field names of `VoteFileContents` and `StoredLists`
+ * are part of the format.
+ */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import {
@@ -63,7 +66,7 @@ export interface VoteFileContents {
 /** A node's machine lists, each as lines of `NAME HOST:PORT`. */
 export interface StoredLists {
   readonly current: readonly string[];
-  /** For these three fields, see `ListState`. */
+  /** The lists that may still be able to grant the lock. See `ListState`. */
   readonly previous: readonly (readonly string[])[];
   readonly floor: number;
   readonly isUsed: boolean;
@@ -77,7 +80,7 @@ export interface StoredLists {
 
 export const MAX_LEASE_MS: Millis = 600_000;
 
-const LINE = text(1, 512);
+const checkMachineLine = text(1, 512);
 
 export const CONTENTS: Check<VoteFileContents> = record<VoteFileContents>({
   format: oneOf([FORMAT]),
@@ -89,12 +92,12 @@ export const CONTENTS: Check<VoteFileContents> = record<VoteFileContents>({
   leaseMs: number(0, MAX_LEASE_MS),
   supportsUntilSeconds: nullable(number(0, Number.MAX_SAFE_INTEGER)),
   lists: optional(record<StoredLists>({
-    current: array(LINE, MAX_NODES),
-    previous: array(array(LINE, MAX_NODES), MAX_PREVIOUS),
+    current: array(checkMachineLine, MAX_NODES),
+    previous: array(array(checkMachineLine, MAX_NODES), MAX_PREVIOUS),
     floor: integer(0, MAX_EPOCH),
     isUsed: boolean,
-    own: array(LINE, MAX_PREVIOUS),
+    own: array(checkMachineLine, MAX_PREVIOUS),
     earlier: array(text(1, 64), MAX_EARLIER),
-    bound: LINE,
+    bound: checkMachineLine,
   })),
 });

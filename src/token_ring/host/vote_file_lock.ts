@@ -36,16 +36,16 @@ export class VoteFileLock implements Disposable {
     }
   }
 
-  /** Renames `draft` to `path`, and moves the lock to it. */
-  replace(draft: string, path: string): void {
-    const next = lock(draft);
-    if (next === "taken") throw new Error("another process is writing it");
-    const before = this.#file;
-    this.#file = next;
+  /** Renames `tempPath` to `path`, and moves the lock to the new file. */
+  replace(tempPath: string, path: string): void {
+    const newFile = lock(tempPath);
+    if (newFile === "taken") throw new Error("another process is writing it");
+    const oldFile = this.#file;
+    this.#file = newFile;
     try {
-      Deno.renameSync(draft, path);
+      Deno.renameSync(tempPath, path);
     } finally {
-      before?.close();
+      oldFile?.close();
     }
   }
 
@@ -56,8 +56,8 @@ export class VoteFileLock implements Disposable {
 }
 
 /**
- * Returns null if the file doesn't exist or can't be locked. Other problems with the file are
- * reported when it is read or written.
+ * Opens and locks a file. Returns null if it doesn't exist or can't be locked. Other problems with
+ * the file are reported when it is read or written.
  */
 function lock(path: string): Deno.FsFile | "taken" | null {
   // Windows would keep even this process from reading the file.
@@ -67,7 +67,7 @@ function lock(path: string): Deno.FsFile | "taken" | null {
     // Opening a pipe would block.
     if (!Deno.statSync(path).isFile) return null;
     file = Deno.openSync(path);
-    // If the file has just been replaced, its writer is alive.
+    // A different inode means that the file has just been replaced, so its writer is alive.
     if (file.tryLockSync(true) && file.statSync().ino === Deno.statSync(path).ino) return file;
     file.close();
     return "taken";

@@ -29,13 +29,10 @@ export class Acceptor {
   /** Never decreases, even across restarts. */
   #vote: Vote;
   /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
-  #highest: number;
-  /**
-   * When the support for other nodes and for this node expires. The node doesn't vote before
-   * either.
-   */
-  #othersUntil: Millis;
-  #ownUntil: Millis = -Infinity;
+  #highestEpoch: number;
+  /** The node doesn't vote before both have passed. */
+  #supportsOthersUntil: Millis;
+  #supportsSelfUntil: Millis = -Infinity;
 
   /** @param isQuarantined Whether an earlier process may have promised support. */
   constructor(
@@ -48,13 +45,13 @@ export class Acceptor {
     this.#leaseMs = leaseMs;
     this.#rules = rules;
     this.#vote = vote;
-    this.#highest = vote.epoch;
-    this.#othersUntil = isQuarantined ? now + leaseMs : -Infinity;
+    this.#highestEpoch = vote.epoch;
+    this.#supportsOthersUntil = isQuarantined ? now + leaseMs : -Infinity;
   }
 
   /** The highest epoch voted in or seen. All lower epochs are superseded. */
   get highest(): number {
-    return this.#highest;
+    return this.#highestEpoch;
   }
 
   get vote(): Vote {
@@ -63,11 +60,11 @@ export class Acceptor {
 
   /** When the node may vote again. */
   get supportsUntil(): Millis {
-    return Math.max(this.#othersUntil, this.#ownUntil);
+    return Math.max(this.#supportsOthersUntil, this.#supportsSelfUntil);
   }
 
   isSuperseded(epoch: number): boolean {
-    return this.#rules.isSuperseded(epoch, this.#highest);
+    return this.#rules.isSuperseded(epoch, this.#highestEpoch);
   }
 
   /**
@@ -75,32 +72,32 @@ export class Acceptor {
    * lists.
    */
   observeEpoch(epoch: number): void {
-    this.#highest = Math.max(this.#highest, epoch);
+    this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
   }
 
   /** Supports this epoch's token for one lease. The epoch must be the highest seen. */
   support(epoch: number, isOwn: boolean, now: Millis): void {
     this.observeEpoch(epoch);
-    if (isOwn) this.#ownUntil = now + this.#leaseMs;
-    else this.#othersUntil = Math.max(this.#othersUntil, now + this.#leaseMs);
+    if (isOwn) this.#supportsSelfUntil = now + this.#leaseMs;
+    else this.#supportsOthersUntil = Math.max(this.#supportsOthersUntil, now + this.#leaseMs);
   }
 
   /** Returns whether the node may vote for the candidate. A repeated request gets the same vote. */
   mayVote(epoch: number, candidate: ProcessId, now: Millis): boolean {
-    const isSame = epoch === this.#vote.epoch && candidate === this.#vote.candidate;
+    const isRepeatedRequest = epoch === this.#vote.epoch && candidate === this.#vote.candidate;
     return now >= this.supportsUntil &&
-      (epoch > this.#highest || (isSame && epoch === this.#highest));
+      (epoch > this.#highestEpoch || (isRepeatedRequest && epoch === this.#highestEpoch));
   }
 
   /** Casts a vote, which must be durable before it is sent. */
   cast(epoch: number, candidate: ProcessId, now: Millis): Vote {
     assert(this.mayVote(epoch, candidate, now), "a vote is only cast when it is allowed");
-    this.#highest = epoch;
+    this.#highestEpoch = epoch;
     return this.#vote = { epoch, candidate };
   }
 
   /** Withdraws the node's support for itself, once it no longer uses its lease. */
   release(): void {
-    this.#ownUntil = -Infinity;
+    this.#supportsSelfUntil = -Infinity;
   }
 }

@@ -8,7 +8,7 @@ import type { Millis } from "../../base/process.ts";
 import type { RingTimes } from "./ring_options.ts";
 
 export class Announcements {
-  readonly #times: RingTimes;
+  readonly #timing: RingTimes;
   /** When to send `want` next; Infinity if no request is waiting. */
   wantAt: Millis = Infinity;
   readonly #wantBackoff: Backoff;
@@ -20,30 +20,29 @@ export class Announcements {
   /** When to send `hello` next, if the node is in no view. */
   helloAt: Millis;
 
-  constructor(times: RingTimes, now: Millis) {
-    this.#times = times;
-    this.#wantBackoff = new Backoff(times.wantFirstMs, times.wantMaxMs);
+  constructor(timing: RingTimes, now: Millis) {
+    this.#timing = timing;
+    this.#wantBackoff = new Backoff(timing.wantFirstMs, timing.wantMaxMs);
     this.helloAt = now;
   }
 
-  /** The lock was requested here. */
   wanted(now: Millis): void {
     this.wantAt = Math.max(now, this.#tokenExpectedUntil);
     this.#wantBackoff.reset();
   }
 
-  /** The token has arrived, or no request is waiting. */
+  /** Called when the token has arrived, or no request is waiting. */
   satisfied(): void {
     this.wantAt = Infinity;
   }
 
-  /** The token was passed on. If other nodes are waiting for it, it will return soon. */
+  /** If other nodes are waiting for the token, it will return soon. */
   passed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
-    if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#times.rotationMs;
+    if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#timing.rotationMs;
     if (isWaiting) this.wantAt = now + this.#wantBackoff.delayMs;
   }
 
-  /** The token was dropped. Its next owner must learn of the request immediately. */
+  /** The token's next owner must learn of the request immediately. */
   lost(): void {
     this.wantAt = -Infinity;
   }
@@ -53,6 +52,6 @@ export class Announcements {
   }
 
   sentHello(isStarting: boolean, now: Millis): void {
-    this.helloAt = now + (isStarting ? this.#times.firstHelloMs : this.#times.helloMs);
+    this.helloAt = now + (isStarting ? this.#timing.firstHelloMs : this.#timing.helloMs);
   }
 }

@@ -44,7 +44,7 @@ interface WonElection {
  */
 export class Campaign {
   readonly epoch: number;
-  readonly #votes = new Map<ProcessId, RingMember>();
+  readonly #voteCount = new Map<ProcessId, RingMember>();
   /** When to ask again. */
   askAt: Millis;
   /** Whether the vote request has been sent. */
@@ -55,29 +55,29 @@ export class Campaign {
   sequence: number;
   viewNumber: number;
 
-  constructor(epoch: number, last: TokenVersion, viewNumber: number, now: Millis) {
+  constructor(epoch: number, lastToken: TokenVersion, viewNumber: number, now: Millis) {
     this.epoch = epoch;
     this.askAt = now;
     this.highest = epoch - 1;
-    this.sequence = last.sequence;
+    this.sequence = lastToken.sequence;
     this.viewNumber = viewNumber;
   }
 
   /** How many other nodes have voted. */
   get votes(): number {
-    return this.#votes.size;
+    return this.#voteCount.size;
   }
 
   get voters(): RingMember[] {
-    return [...this.#votes.values()];
+    return [...this.#voteCount.values()];
   }
 
   voted(
     node: ProcessId,
-    { incarnation, next, last, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
+    { incarnation, next, last: lastToken, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
   ): void {
-    this.#votes.set(node, { node, incarnation, next });
-    this.sequence = Math.max(this.sequence, last.sequence);
+    this.#voteCount.set(node, { node, incarnation, next });
+    this.sequence = Math.max(this.sequence, lastToken.sequence);
     this.viewNumber = Math.max(this.viewNumber, viewNumber);
   }
 }
@@ -94,7 +94,7 @@ export class Election {
   readonly #self: ProcessId;
   readonly #votesNeeded: number;
   readonly #hasPreVote: boolean;
-  readonly #times: RingTimes;
+  readonly #timing: RingTimes;
   readonly #acceptor: Acceptor;
   readonly #random: Random;
   /** When the election timer was last reset. */
@@ -128,7 +128,7 @@ export class Election {
     this.#self = options.self;
     this.#votesNeeded = options.votesNeeded;
     this.#hasPreVote = options.hasPreVote;
-    this.#times = options.times;
+    this.#timing = options.times;
     this.#acceptor = acceptor;
     this.#random = random;
     this.#timerResetAt = now;
@@ -152,7 +152,7 @@ export class Election {
    * node.
    */
   preVoteWaitMs(isBetterInformed: boolean, now: Millis): Millis {
-    const freshUntil = isBetterInformed ? -Infinity : this.#tokenSeenAt + this.#times.freshMs;
+    const freshUntil = isBetterInformed ? -Infinity : this.#tokenSeenAt + this.#timing.freshMs;
     if (freshUntil > now) RING_COVERAGE_POINTS.preVoteRefused.hit();
     return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - now);
   }
@@ -169,11 +169,11 @@ export class Election {
     isOutdated: boolean,
     now: Millis,
   ): Pick<Refuse, "promised" | "waitMs"> | null {
-    const { highest: promised, supportsUntil } = this.#acceptor;
-    const freshMs = this.#timerResetAt + this.#times.freshMs - now;
-    if (isOutdated && freshMs > 0 && epoch > promised) {
+    const { highest: receivePromise, supportsUntil } = this.#acceptor;
+    const freshMs = this.#timerResetAt + this.#timing.freshMs - now;
+    if (isOutdated && freshMs > 0 && epoch > receivePromise) {
       RING_COVERAGE_POINTS.outdatedRefused.hit();
-      return { promised, waitMs: freshMs };
+      return { promised: receivePromise, waitMs: freshMs };
     }
     // This node has requested votes for the same epoch, so it keeps its own vote.
     if (this.#campaign?.epoch === epoch && this.#campaign.hasAsked) {
@@ -181,10 +181,10 @@ export class Election {
     }
     if (this.#acceptor.mayVote(epoch, candidate, now)) return null;
     if (supportsUntil > now) RING_COVERAGE_POINTS.supporterRefused.hit();
-    return { promised, waitMs: Math.max(0, supportsUntil - now) };
+    return { promised: receivePromise, waitMs: Math.max(0, supportsUntil - now) };
   }
 
-  /** Requests a token: campaigns at `at` unless a token has been seen. */
+  /** Requests a token: campaigns at the given time, unless a token has been seen. */
   start(at: Millis): void {
     // Campaigning is harmless: if a token exists, the nodes that have seen it refuse.
     if (!this.#isStarted && this.#tokenSeenAt === -Infinity) this.#shortenTimeout(0, at);
@@ -208,17 +208,17 @@ export class Election {
   }
 
   /**
-   * Records a vote for another candidate, which must then create its token within less than the
-   * election timeout.
+   * Records a vote for another candidate, and gives it a shortened election timeout in which to
+   * create its token.
    */
   voted(now: Millis): void {
     this.#timerResetAt = now;
     this.#campaign = null;
     this.#preVote = null;
-    this.#shortenTimeout(this.#random.between(1, 2) * this.#times.campaignMaxMs, now);
+    this.#shortenTimeout(this.#random.between(1, 2) * this.#timing.campaignMaxMs, now);
   }
 
-  /** Records that `epoch` has ended the current token, and campaigns immediately. */
+  /** Records that `epoch` has superseded the current token, and campaigns immediately. */
   challenged(epoch: number, now: Millis): void {
     this.#epochFloor = Math.max(this.#epochFloor, epoch);
     if (this.#campaign === null) this.#shortenTimeout(0, now);
@@ -229,20 +229,20 @@ export class Election {
     const { epoch } = message;
     if (epoch === this.#campaign?.epoch) this.#campaign.voted(from, message);
     // An older release that is still in this epoch treats a pre-vote as a proposal.
-    else if (epoch === PRE_VOTE_EPOCH) this.#preVoted(from, epoch, 0, now);
+    else if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, epoch, 0, now);
   }
 
   /** Handles a refusal, or the answer to a pre-vote. */
-  refused(from: ProcessId, { epoch, promised, waitMs }: Refuse, now: Millis): void {
-    if (epoch === PRE_VOTE_EPOCH) this.#preVoted(from, promised, waitMs, now);
+  refused(from: ProcessId, { epoch, promised: receivePromise, waitMs }: Refuse, now: Millis): void {
+    if (epoch === PRE_VOTE_EPOCH) this.#receivePreVote(from, receivePromise, waitMs, now);
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
-    campaign.highest = Math.max(campaign.highest, promised);
+    campaign.highest = Math.max(campaign.highest, receivePromise);
     if (waitMs > 0) campaign.askAt = Math.min(campaign.askAt, this.#withJitter(now + waitMs));
   }
 
   /** Takes the next step if it is due. Returns the request to broadcast, if any. */
-  advance(last: TokenVersion, viewNumber: number, now: Millis): Proposal | null {
+  advance(lastToken: TokenVersion, viewNumber: number, now: Millis): Proposal | null {
     const hasPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
     if (!hasPreVotes && now < this.deadline) return null;
@@ -265,7 +265,7 @@ export class Election {
       // Before the first epoch there is no token to disturb.
       const needsPreVotes = this.#hasPreVote && this.#votesNeeded > 1 && this.#epochFloor > 0;
       if (needsPreVotes && !hasPreVotes) return this.#askForPreVotes(now);
-      campaign = new Campaign(this.#epochFloor + 1, last, viewNumber, now);
+      campaign = new Campaign(this.#epochFloor + 1, lastToken, viewNumber, now);
       this.#campaign = campaign;
     }
     campaign.askAt = now + this.#retryDelayMs();
@@ -312,7 +312,7 @@ export class Election {
    * that all asked at that moment would split the vote repeatedly.
    */
   #withJitter(at: Millis): Millis {
-    return at + this.#random.between(0.05, 1) * this.#times.campaignMinMs;
+    return at + this.#random.between(0.05, 1) * this.#timing.campaignMinMs;
   }
 
   /** Starts a round of pre-votes as soon as this node could vote itself. */
@@ -326,20 +326,20 @@ export class Election {
     return { epoch: null, voters: [] };
   }
 
-  #preVoted(from: ProcessId, promised: number, waitMs: Millis, now: Millis): void {
+  #receivePreVote(from: ProcessId, receivePromise: number, waitMs: Millis, now: Millis): void {
     const preVote = this.#preVote;
     if (preVote === null) return;
-    this.#epochFloor = Math.max(this.#epochFloor, promised);
+    this.#epochFloor = Math.max(this.#epochFloor, receivePromise);
     if (waitMs === 0) preVote.granted.add(from);
     else preVote.askAt = Math.min(preVote.askAt, this.#withJitter(now + waitMs));
   }
 
   #retryDelayMs(): Millis {
-    const { campaignMinMs, campaignMaxMs } = this.#times;
+    const { campaignMinMs, campaignMaxMs } = this.#timing;
     return this.#random.between(campaignMinMs, campaignMaxMs);
   }
 
   #randomTimeoutMs(): Millis {
-    return this.#random.between(1, 1.25) * this.#times.electionTimeoutMs;
+    return this.#random.between(1, 1.25) * this.#timing.electionTimeoutMs;
   }
 }

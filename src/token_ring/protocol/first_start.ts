@@ -8,10 +8,8 @@ import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
 
 /** Tracks the machines that this process hasn't heard from yet. */
 export class FirstStart {
-  readonly #silent = new Set<ProcessId>();
-  /**
-   * All nodes hear from the last machine at the same moment, and must not all request votes then.
-   */
+  readonly #silentNodes = new Set<ProcessId>();
+  /** All nodes hear from the last machine at the same moment, so their campaigns are staggered. */
   readonly #staggerMs: Millis;
   #until: Millis = -Infinity;
 
@@ -19,7 +17,7 @@ export class FirstStart {
     const { self, size, vote, silentStartMs = 0 } = options;
     this.#staggerMs = 2 * times.firstStartMs * self / size;
     if (silentStartMs === 0 || vote.epoch > 0 || size === 1) return;
-    for (let node = 0; node < size; node++) if (node !== self) this.#silent.add(node);
+    for (let node = 0; node < size; node++) if (node !== self) this.#silentNodes.add(node);
     this.#until = now + silentStartMs;
   }
 
@@ -30,8 +28,8 @@ export class FirstStart {
 
   /** Records a message. Returns whether it is the first from that machine. */
   heard(node: ProcessId, now: Millis): boolean {
-    if (!this.#silent.delete(node)) return false;
-    if (this.#silent.size === 0) this.#until = Math.min(this.#until, now + this.#staggerMs);
+    if (!this.#silentNodes.delete(node)) return false;
+    if (this.#silentNodes.size === 0) this.#until = Math.min(this.#until, now + this.#staggerMs);
     return true;
   }
 

@@ -12,27 +12,26 @@ import { majorityOf, safeLeaseMs } from "./ring_options.ts";
 
 /** The lease on at most one epoch's token. */
 export class Lease {
-  readonly #spanMs: Millis;
+  readonly #durationMs: Millis;
   readonly #majority: number;
   /** For each node, the send time of the last request it answered; -Infinity before the first. */
   readonly #supportedAt: Float64Array;
   #epoch = 0;
-  #until: Millis = -Infinity;
+  #expiresAt: Millis = -Infinity;
   /** Replies to requests sent before this time don't count. */
   #notBefore: Millis = -Infinity;
 
   constructor(leaseMs: Millis, nodes: number) {
-    this.#spanMs = safeLeaseMs(leaseMs);
+    this.#durationMs = safeLeaseMs(leaseMs);
     this.#majority = majorityOf(nodes);
     this.#supportedAt = new Float64Array(nodes).fill(-Infinity);
   }
 
   /** Returns when the lease on this epoch's token expires. */
   until(epoch: number): Millis {
-    return epoch === this.#epoch ? this.#until : -Infinity;
+    return epoch === this.#epoch ? this.#expiresAt : -Infinity;
   }
 
-  /** Releases the lease. */
   end(): void {
     this.#epoch = 0;
   }
@@ -40,7 +39,7 @@ export class Lease {
   /** Shortens the lease by a suspension that the clock didn't count. */
   slept(sleptMs: Millis, now: Millis): void {
     this.#notBefore = now;
-    this.#until -= sleptMs;
+    this.#expiresAt -= sleptMs;
     for (const [node, at] of this.#supportedAt.entries()) this.#supportedAt[node] = at - sleptMs;
   }
 
@@ -53,7 +52,7 @@ export class Lease {
     if (epoch !== this.#epoch) {
       this.#epoch = epoch;
       this.#supportedAt.fill(-Infinity);
-      this.#until = -Infinity;
+      this.#expiresAt = -Infinity;
     }
     if (sentAt < this.#notBefore) {
       RING_COVERAGE_POINTS.answerFromBeforeSleep.hit();
@@ -61,10 +60,10 @@ export class Lease {
     }
     if (sentAt <= this.#supportedAt[node]!) return false;
     this.#supportedAt[node] = sentAt;
-    const earliestFirst = this.#supportedAt.toSorted();
-    const until = earliestFirst[earliestFirst.length - this.#majority]! + this.#spanMs;
-    if (until <= this.#until) return false;
-    this.#until = until;
+    const sortedTimes = this.#supportedAt.toSorted();
+    const expiresAt = sortedTimes[sortedTimes.length - this.#majority]! + this.#durationMs;
+    if (expiresAt <= this.#expiresAt) return false;
+    this.#expiresAt = expiresAt;
     return true;
   }
 }

@@ -31,7 +31,7 @@ import { broadcast, type TokenRingOutbox } from "./outbox.ts";
 import { type ListHistory, majorityOf, type TokenRingOptions } from "./ring_options.ts";
 
 /** The interval between queries. */
-const QUERY_MS: Millis = 250;
+const QUERY_INTERVAL_MS: Millis = 250;
 
 /**
  * Machines that are declared dead may have had tokens that no remaining node has seen. The ring
@@ -64,19 +64,19 @@ export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "f
   readonly quarantineMs: Millis;
 }
 
-/** Returns the state to store when a node that had the list `from` is started with a new list. */
+/** Returns the state to store when a node that had `oldList` is started with a new list. */
 export function afterListChange<List>(
-  before: ListState<List> & { readonly vote: Vote },
-  from: List,
+  oldState: ListState<List> & { readonly vote: Vote },
+  oldList: List,
   isNewList: (list: List) => boolean,
 ): ListState<List> {
-  const { previous, floor, isUsed, vote } = before;
+  const { previous, floor, isUsed, vote } = oldState;
   // No node depends on a list that was never used, such as one with a typo.
-  const all = isUsed ? [...previous, from] : previous;
+  const usedLists = isUsed ? [...previous, oldList] : previous;
   return {
-    previous: all.filter((list) => !isNewList(list)),
+    previous: usedLists.filter((list) => !isNewList(list)),
     floor: Math.min(MAX_EPOCH, Math.max(floor, vote.epoch === 0 ? 0 : vote.epoch + 1)),
-    isUsed: all.some(isNewList),
+    isUsed: usedLists.some(isNewList),
   };
 }
 
@@ -86,17 +86,17 @@ export class ListChange {
   readonly #outbox: TokenRingOutbox;
   readonly #history: ListHistory;
   #state: ListState;
-  /** When the promises of an earlier process have expired. */
-  readonly #reportsFrom: Millis;
+  /** When the promises of an earlier process have expired. The node doesn't report before then. */
+  readonly #quarantineEndsAt: Millis;
   /** When the grants of dead machines have expired. */
-  readonly #deadFrom: Millis;
+  readonly #deadLeasesExpireAt: Millis;
   /** The latest report of each node to this process. */
   readonly #reports = new Map<ProcessId, ListReport>();
   /** When each machine first reported to this process. */
   readonly #firstReportAt = new Map<MachineId, Millis>();
   /** Stopped machines that count as having reported, once their promises have expired. */
-  #stopping: { readonly machine: StoppedMachine; readonly from: Millis }[] = [];
-  readonly #stopped: StoppedMachine[] = [];
+  #stoppedInQuarantine: { readonly machine: StoppedMachine; readonly from: Millis }[] = [];
+  readonly #stoppedMachines: StoppedMachine[] = [];
   /** Whether this process has completed a change, so that no earlier list can grant the lock. */
   #hasCompleted = false;
   /**
@@ -113,23 +113,23 @@ export class ListChange {
    * Until the list is established: the nodes that are changing lists, and the other lists in use,
    * keyed by the machine that sent each.
    */
-  readonly #changing = new Set<ProcessId>();
+  readonly #changingNodes = new Set<ProcessId>();
   readonly #otherLists = new Map<MachineId, MachineList>();
   #wait: ListWait | null = null;
   #queryAt: Millis;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, now: Millis) {
     const { history = NO_HISTORY, isQuarantined, leaseMs, vote } = options;
-    const { previous, floor, isUsed } = history;
+    const { previous, floor: epochFloor, isUsed } = history;
     this.#options = options;
     this.#outbox = outbox;
     this.#history = history;
-    this.#state = { previous, floor, isUsed };
-    this.#reportsFrom = isQuarantined ? now + leaseMs : now;
-    this.#deadFrom = now + leaseMs;
+    this.#state = { previous, floor: epochFloor, isUsed };
+    this.#quarantineEndsAt = isQuarantined ? now + leaseMs : now;
+    this.#deadLeasesExpireAt = now + leaseMs;
     this.#isEstablished = previous.length === 0 && vote.epoch > 0;
     this.#queryAt = now;
-    if (previous.length > 0) this.#wait = this.#previousWait(history.ids);
+    if (previous.length > 0) this.#wait = this.#computePreviousListWait(history.ids);
   }
 
   /** Why the node must neither vote nor support a token; null if it may. */
@@ -189,22 +189,29 @@ export class ListChange {
   /** Requests reports when that is due. Only call this while the node waits. */
   tick(now: Millis): void {
     if (now < this.#queryAt) return;
-    this.#queryAt = now + QUERY_MS;
+    this.#queryAt = now + QUERY_INTERVAL_MS;
     broadcast(this.#query, this.#options, this.#outbox);
-    this.#decide(now);
+    this.#updateWait(now);
   }
 
   /** Handles another node's request for a report. */
   queried(from: ProcessId, { incarnation: to, isChanging }: ListQuery, now: Millis): void {
-    if (isChanging && !this.#isEstablished) this.#changing.add(from);
-    if (now >= this.#reportsFrom) {
+    if (isChanging && !this.#isEstablished) this.#changingNodes.add(from);
+    if (now >= this.#quarantineEndsAt) {
       if (isChanging) this.markUsed();
-      const { previous, floor } = this.#state;
+      const { previous, floor: epochFloor } = this.#state;
       const { ids } = this.#history;
       const isEstablished = this.#isEstablished;
-      this.#outbox.send(from, { type: "report", to, floor, isEstablished, ids, previous });
+      this.#outbox.send(from, {
+        type: "report",
+        to,
+        floor: epochFloor,
+        isEstablished,
+        ids,
+        previous,
+      });
     }
-    if (this.#wait !== null || !this.#isEstablished) this.#decide(now);
+    if (this.#wait !== null || !this.#isEstablished) this.#updateWait(now);
   }
 
   reported(from: ProcessId, report: ListReport, now: Millis): void {
@@ -212,17 +219,18 @@ export class ListChange {
     if (report.to !== this.#options.incarnation || this.#wait === null) return;
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
-    if (report.previous.length === 0) this.#changing.delete(from);
-    // The older ring may continue without the node that revealed it.
+    if (report.previous.length === 0) this.#changingNodes.delete(from);
+    // While yielding, keep the other list: the older ring may continue without the node that
+    // revealed it.
     if (!this.#isYielding) { for (const id of report.ids) this.#otherLists.delete(id); }
-    this.#decide(now);
+    this.#updateWait(now);
   }
 
   /** Records that `sender` runs with another list. */
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isEstablished) return;
     this.#otherLists.set(sender, list);
-    this.#decide(now);
+    this.#updateWait(now);
   }
 
   /**
@@ -241,13 +249,13 @@ export class ListChange {
   /** Records a stopped machine of a previous list whose state file was switched to this list. */
   switched(machine: StoppedMachine, now: Millis): void {
     if (this.#state.previous.length === 0) return;
-    this.#stopping.push({ machine, from: now + machine.quarantineMs });
-    this.#decide(now);
+    this.#stoppedInQuarantine.push({ machine, from: now + machine.quarantineMs });
+    this.#updateWait(now);
   }
 
   /** The received reports, and their equivalents from the files of stopped machines. */
   get #allReports(): Pick<ListReport, "ids" | "previous" | "floor">[] {
-    return [...this.#reports.values(), ...this.#stopped];
+    return [...this.#reports.values(), ...this.#stoppedMachines];
   }
 
   get #query(): ListQuery {
@@ -255,88 +263,95 @@ export class ListChange {
     return { type: "query", incarnation: this.#options.incarnation, isChanging };
   }
 
-  #decide(now: Millis): void {
-    if (this.#state.previous.length > 0) return this.#decideChange(now);
+  #updateWait(now: Millis): void {
+    if (this.#state.previous.length > 0) return this.#updateChangeWait(now);
     if (this.#establishedCount() > 0 && !this.#isYielding) return this.#complete(0);
-    this.#wait = this.#joinerWait();
+    this.#wait = this.#computeJoinerWait();
     if (this.#wait === null && this.#isYielding) this.#complete(0);
   }
 
-  #decideChange(now: Millis): void {
+  #updateChangeWait(now: Millis): void {
     // The ring already runs with this list, so the change was completed without this node.
     if (this.#establishedCount() >= majorityOf(this.#options.size)) {
       RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#complete(0);
     }
-    const own = this.#history.ids;
-    const dead = [...now >= this.#deadFrom ? this.#history.dead : [], ...this.#replaced(now)];
-    for (const { machine, from } of this.#stopping) if (now >= from) this.#stopped.push(machine);
-    this.#stopping = this.#stopping.filter(({ from }) => now < from);
-    const isDone = (given: readonly MachineId[]) =>
-      now >= this.#reportsFrom && hasMajorities(this.#state.previous, this.#reliable(given));
-    if (isDone(own)) return this.#complete(0);
-    if (dead.length > 0 && isDone([...own, ...dead])) return this.#complete(DEAD_EPOCHS);
-    this.#wait = this.#previousWait([...own, ...dead]);
+    const ownIds = this.#history.ids;
+    const deadIds = [
+      ...now >= this.#deadLeasesExpireAt ? this.#history.dead : [],
+      ...this.#findReplacedMachines(now),
+    ];
+    for (const { machine, from } of this.#stoppedInQuarantine) {
+      if (now >= from) this.#stoppedMachines.push(machine);
+    }
+    this.#stoppedInQuarantine = this.#stoppedInQuarantine.filter(({ from }) => now < from);
+    const isDone = (assumedIds: readonly MachineId[]) =>
+      now >= this.#quarantineEndsAt &&
+      hasMajorities(this.#state.previous, this.#findTrustedMachines(assumedIds));
+    if (isDone(ownIds)) return this.#complete(0);
+    if (deadIds.length > 0 && isDone([...ownIds, ...deadIds])) return this.#complete(DEAD_EPOCHS);
+    this.#wait = this.#computePreviousListWait([...ownIds, ...deadIds]);
   }
 
   /**
    * Returns the machines whose address another machine has held for a full lease. Their votes are
    * unknown.
    */
-  #replaced(now: Millis): MachineId[] {
+  #findReplacedMachines(now: Millis): MachineId[] {
     const hasHeldForLease = (successor: MachineId) =>
       now >= (this.#firstReportAt.get(successor) ?? Infinity) + this.#options.leaseMs;
-    return [...this.#history.successors ?? []].filter(([, by]) => hasHeldForLease(by)).map(([id]) =>
-      id
-    );
+    return [...this.#history.successors ?? []].filter(([, successor]) => hasHeldForLease(successor))
+      .map(([id]) => id);
   }
 
   /**
-   * Returns `given` plus the machines whose reports can be trusted. A node with previous lists of
-   * its own only counts if a majority of each is present too; otherwise one of them might still
-   * grant the lock.
+   * Returns `assumedIds` plus the machines whose reports can be trusted. A node with previous lists
+   * of its own only counts if a majority of each is present too; otherwise one of those lists might
+   * still grant the lock.
    */
-  #reliable(given: readonly MachineId[]): Set<MachineId> {
+  #findTrustedMachines(assumedIds: readonly MachineId[]): Set<MachineId> {
     let reports = this.#allReports;
     for (;;) {
-      const present = new Set([...given, ...reports.flatMap(({ ids }) => ids)]);
-      const kept = reports.filter(({ previous }) => hasMajorities(previous, present));
-      if (kept.length === reports.length) return present;
-      reports = kept;
+      const presentIds = new Set([...assumedIds, ...reports.flatMap(({ ids }) => ids)]);
+      const trustedReports = reports.filter(({ previous }) => hasMajorities(previous, presentIds));
+      if (trustedReports.length === reports.length) return presentIds;
+      reports = trustedReports;
     }
   }
 
   #complete(skippedEpochs: number): void {
     RING_COVERAGE_POINTS.changeCompleted.hit();
-    const floors = this.#allReports.map(({ floor }) => floor);
-    const floor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
+    const floors = this.#allReports.map(({ floor: epochFloor }) => epochFloor);
+    const epochFloor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
     this.#hasCompleted = this.#isYielding || this.#state.previous.length > 0;
-    this.#state = { previous: [], floor, isUsed: true };
+    this.#state = { previous: [], floor: epochFloor, isUsed: true };
     this.#isEstablished = true;
     this.#isYielding = false;
     this.#wait = null;
-    this.#outbox.storeList(floor, true);
+    this.#outbox.storeList(epochFloor, true);
   }
 
-  #previousWait(given: readonly MachineId[]): ListWait {
-    const present = new Set([...given, ...this.#allReports.flatMap(({ ids }) => ids)]);
-    const list = this.#state.previous.find((list) => !hasMajorities([list], present));
+  #computePreviousListWait(assumedIds: readonly MachineId[]): ListWait {
+    const presentIds = new Set([...assumedIds, ...this.#allReports.flatMap(({ ids }) => ids)]);
+    const list = this.#state.previous.find((list) => !hasMajorities([list], presentIds));
     if (list !== undefined) {
-      const missing = list.filter((id) => !present.has(id));
+      const missing = list.filter((id) => !presentIds.has(id));
       const needed = majorityOf(list.length) - (list.length - missing.length);
       return { reason: "previous-list", missing, needed };
     }
-    const reliable = this.#reliable(given);
-    const nodes = [...this.#reports].filter(([, { ids }]) => !ids.some((id) => reliable.has(id)));
+    const trustedIds = this.#findTrustedMachines(assumedIds);
+    const nodes = [...this.#reports].filter(([, { ids }]) => !ids.some((id) => trustedIds.has(id)));
     return { reason: "other-nodes", nodes: nodes.map(([node]) => node) };
   }
 
   /** A node without stored state leaves the first token to the nodes that have state. */
-  #joinerWait(): ListWait | null {
-    if (this.#changing.size > 0) return { reason: "other-nodes", nodes: [...this.#changing] };
-    const present = this.#reliable(this.#history.ids);
+  #computeJoinerWait(): ListWait | null {
+    if (this.#changingNodes.size > 0) {
+      return { reason: "other-nodes", nodes: [...this.#changingNodes] };
+    }
+    const presentIds = this.#findTrustedMachines(this.#history.ids);
     for (const list of this.#otherLists.values()) {
-      const missing = list.filter((id) => !present.has(id));
+      const missing = list.filter((id) => !presentIds.has(id));
       if (missing.length >= majorityOf(list.length)) return { reason: "other-list", missing };
     }
     return null;
@@ -348,8 +363,8 @@ export class ListChange {
 }
 
 /** Returns whether a majority of each list is present. */
-function hasMajorities(lists: readonly MachineList[], present: ReadonlySet<MachineId>): boolean {
+function hasMajorities(lists: readonly MachineList[], presentIds: ReadonlySet<MachineId>): boolean {
   return lists.every((list) =>
-    list.filter((id) => present.has(id)).length >= majorityOf(list.length)
+    list.filter((id) => presentIds.has(id)).length >= majorityOf(list.length)
   );
 }

@@ -138,18 +138,18 @@ export class LockGrants {
   }
 
   /**
-   * Grants the next request. Requires `isDue` and `mayGrant`.
+   * Grants the next request. Requires `isGrantDue` and `mayGrant`.
    *
    * @returns the token with its grant count incremented.
    */
   grant(token: Token): Token {
     const { epoch } = token;
-    const granted = { ...token, grants: token.grants + 1 };
+    const updatedToken = { ...token, grants: token.grants + 1 };
     const request = this.queue.take();
-    const fence = fencingNumber(granted);
+    const fence = fencingNumber(updatedToken);
     this.#grant = { request, epoch, fence };
     this.#outbox.granted(request, fence, this.#lease.until(epoch));
-    return granted;
+    return updatedToken;
   }
 
   /** Returns the remaining lease for this epoch; negative if it has expired. */
@@ -159,8 +159,8 @@ export class LockGrants {
 
   /** Records a node's support for the token held here, in reply to a request sent at `sentAt`. */
   supported(epoch: number, node: ProcessId, sentAt: Millis): void {
-    const isLonger = this.#lease.supported(epoch, node, sentAt);
-    if (isLonger && this.#grant?.epoch === epoch) {
+    const isExtended = this.#lease.supported(epoch, node, sentAt);
+    if (isExtended && this.#grant?.epoch === epoch) {
       this.#outbox.extended(this.#grant.request, this.#lease.until(epoch));
     }
   }

@@ -11,13 +11,12 @@ import type { Reachability } from "./reachability.ts";
 import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
 import { includes, inRingOrder, NO_VIEW, successor, withSuccessor } from "./ring_view.ts";
 
-interface Machine {
+interface MachineState {
   /** 0 until the first message from the machine. */
   incarnation: number;
   next: ProcessId | null;
-  /** Whether it was unreachable at its last turn, and was moved back in the view. */
+  /** Whether the token skipped it as unreachable last time, and it was moved later in the view. */
   wasSkipped: boolean;
-  /** Whether it has asked to join. */
   isJoining: boolean;
   /** The incarnation that has left, or 0. */
   leftIncarnation: number;
@@ -36,9 +35,9 @@ export class Membership {
   readonly #self: ProcessId;
   readonly #incarnation: number;
   readonly #outbox: TokenRingOutbox;
-  readonly #times: RingTimes;
+  readonly #timing: RingTimes;
   readonly #reachability: Reachability;
-  readonly #machines: Machine[];
+  readonly #machines: MachineState[];
   #view: RingView = NO_VIEW;
   /**
    * The epoch of the token that carried the view. Different partitions may use the same view
@@ -46,19 +45,19 @@ export class Membership {
    */
   #epoch = 0;
   /** Whether a node has joined, left or restarted since the view was last revised. */
-  #isChanged = false;
+  #needsRevision = false;
 
   constructor(
     options: TokenRingOptions,
     outbox: TokenRingOutbox,
-    times: RingTimes,
+    timing: RingTimes,
     reachability: Reachability,
   ) {
     this.#reachability = reachability;
     this.#self = options.self;
     this.#incarnation = options.incarnation;
     this.#outbox = outbox;
-    this.#times = times;
+    this.#timing = timing;
     this.#machines = Array.from({ length: options.size }, () => ({
       incarnation: 0,
       next: null,
@@ -80,33 +79,31 @@ export class Membership {
     this.#reachability.reset(node);
     machine.incarnation = incarnation;
     machine.waitsUntil = -Infinity;
-    this.#isChanged = true;
+    this.#needsRevision = true;
   }
 
   /** Records that a machine has answered this node. */
   answered(node: ProcessId): void {
     const machine = this.#machines[node]!;
     machine.wasSkipped = false;
-    if (machine.isJoining) this.#isChanged = true;
+    if (machine.isJoining) this.#needsRevision = true;
   }
 
-  /** Records a request to join. */
   joinRequested(node: ProcessId): void {
     this.#machines[node]!.isJoining = true;
-    this.#isChanged = true;
+    this.#needsRevision = true;
   }
 
   /** Records that this incarnation is leaving. */
   left(node: ProcessId, incarnation: number): void {
     const machine = this.#machines[node]!;
     machine.leftIncarnation = incarnation;
-    this.#isChanged = true;
+    this.#needsRevision = true;
     if (machine.incarnation === incarnation) machine.waitsUntil = -Infinity;
   }
 
-  /** Records that a node is waiting for the token. */
   wants(node: ProcessId, now: Millis): void {
-    this.#machines[node]!.waitsUntil = now + this.#times.wantExpiryMs;
+    this.#machines[node]!.waitsUntil = now + this.#timing.wantExpiryMs;
   }
 
   // --- waiting nodes
@@ -124,14 +121,16 @@ export class Membership {
   waitingAmong(members: readonly RingMember[], isSelfWaiting: boolean, now: Millis): ProcessId[] {
     const waiting: ProcessId[] = [];
     for (const { node } of members) {
-      const waits = node === this.#self ? isSelfWaiting : this.#machines[node]!.waitsUntil > now;
-      if (waits) waiting.push(node);
+      const isWaiting = node === this.#self
+        ? isSelfWaiting
+        : this.#machines[node]!.waitsUntil > now;
+      if (isWaiting) waiting.push(node);
     }
     return waiting;
   }
 
   /**
-   * Clears the requests of nodes that the token is on its way to. They send `want` again if
+   * Clears the `want` of each node that the token is about to visit. A node sends `want` again if
    * necessary.
    */
   served(nodes: readonly ProcessId[]): void {
@@ -165,7 +164,7 @@ export class Membership {
     this.#epoch = epoch;
     for (const { node, incarnation, next } of view.members) {
       const machine = this.#machines[node]!;
-      // A process that has sent `hello` since may be newer than the one in the view.
+      // A process that has sent `hello` may be newer than the incarnation in the view.
       if (node !== this.#self && !machine.isJoining) this.updateMachine(node, incarnation, next);
       if (machine.incarnation === incarnation) machine.isJoining = false;
     }
@@ -178,8 +177,8 @@ export class Membership {
    * same view if nothing has changed.
    */
   revise(token: Token, isLeaving: boolean, now: Millis): RingView {
-    if (!this.#isChanged) return token.view;
-    this.#isChanged = false;
+    if (!this.#needsRevision) return token.view;
+    this.#needsRevision = false;
     const view = this.#nextView(token, isLeaving, now);
     if (view !== token.view) this.adopt(view, token.epoch);
     return view;
@@ -201,17 +200,17 @@ export class Membership {
     const first = successor(token.view, this.#self, view);
     // A node that has left the view continues from its position in the previous view.
     const index = view.members.findIndex(({ node }) => node === first?.node);
-    const others = [...view.members.slice(index), ...view.members.slice(0, index)]
+    const candidates = [...view.members.slice(index), ...view.members.slice(0, index)]
       .filter(({ node }) => node !== this.#self);
-    return { view, to: others.find(isReachable) ?? null };
+    return { view, to: candidates.find(isReachable) ?? null };
   }
 
   /**
    * Returns a view in which the token skips unreachable members and goes to `to`.
    *
    * Other nodes may be able to reach a member that this node can't, so a member that is waiting for
-   * the token is moved behind `to`. If that didn't help last time, or if the member isn't waiting,
-   * it is removed and has to join again.
+   * the token is moved to just after `to`. If that didn't help last time, or if the member isn't
+   * waiting, it is removed and has to join again.
    */
   bypass(view: RingView, to: RingMember, now: Millis): RingView {
     const removed = new Set<ProcessId>();
@@ -224,19 +223,19 @@ export class Membership {
     }
     if (removed.size > 0) RING_COVERAGE_POINTS.unreachableRemoved.hit();
     const members = view.members.filter(({ node }) => !removed.has(node));
-    const rest = { number: view.number, members };
-    return withSuccessor(rest, this.#self, ({ node }) => node === to.node)!;
+    const remainingView = { number: view.number, members };
+    return withSuccessor(remainingView, this.#self, ({ node }) => node === to.node)!;
   }
 
   /** Returns the next view for the token held here; the same view if nothing has changed. */
   #nextView({ view: current }: Token, isLeaving: boolean, now: Millis): RingView {
     const isStaying = (member: RingMember) =>
       member.node === this.#self ? !isLeaving : !this.#hasDeparted(member);
-    const joiners = this.#joiners(now - this.#times.quorumMs)
+    const joiners = this.#joiners(now - this.#timing.quorumMs)
       .filter(({ node, incarnation }) => !includes(current, node, incarnation));
     if (joiners.length === 0 && current.members.every(isStaying)) return current;
-    const staying = current.members.filter(isStaying);
-    return { number: current.number + 1, members: inRingOrder([...staying, ...joiners]) };
+    const stayingMembers = current.members.filter(isStaying);
+    return { number: current.number + 1, members: inRingOrder([...stayingMembers, ...joiners]) };
   }
 
   /** Returns whether this member has left or restarted. */

@@ -66,13 +66,13 @@ export const MAX_PREVIOUS = 16;
 export interface ListState<List = MachineList> {
   /** Lists that the node has used, and that may still be able to grant the lock. */
   readonly previous: readonly List[];
-  /** All epochs that the node has seen in other lists are below this. */
+  /** The epoch floor: all epochs that the node has seen in other lists are below it. */
   readonly floor: number;
   /** Whether the node has voted, supported a token or sent a report under its current list. */
   readonly isUsed: boolean;
 }
 
-/** Passes the token. Only incarnation `to` of the receiver may accept it. */
+/** Passes the token. Only the given incarnation of the receiver may accept it. */
 export interface TokenMessage {
   readonly type: "token";
   readonly to: number;
@@ -148,8 +148,9 @@ export interface TokenVersion {
 export interface PromiseMessage {
   readonly type: "promise";
   /**
-   * The candidate that gets the vote. Only sent in closed rings, where an attacker on the network
-   * could otherwise redirect the promise to another candidate, and both would create a token.
+   * The candidate that gets the vote. Only sent in rings with a secret, where an attacker on the
+   * network could otherwise redirect the promise to another candidate, and both would create a
+   * token.
    */
   readonly candidate?: ProcessId;
   readonly epoch: number;
@@ -215,12 +216,12 @@ export const PRE_VOTE_EPOCH = 1;
 
 /**
  * Returns a message that asks whether the receiver would vote, without binding it. The message is a
- * proposal for an epoch that has already ended, so every version answers with `refuse`; a `waitMs`
+ * proposal for an epoch that has already ended, so every release answers with `refuse`; a `waitMs`
  * of 0 means yes. It also serves as a probe.
  */
 export function preVote(incarnation: number, last: TokenVersion): Propose {
-  const known = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
-  return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, last: known };
+  const lastToken = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
+  return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, last: lastToken };
 }
 
 /**

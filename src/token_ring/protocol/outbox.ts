@@ -16,17 +16,15 @@ export interface TokenRingOutbox {
   /** Stores a vote, which must be durable before any later message is sent. */
   store(vote: Vote): void;
   /**
-   * Stores that the current list is in use, with this epoch floor. Must be as durable as `store`.
+   * Stores durably that the current list is in use, with this epoch floor.
    *
    * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
    */
   storeList(floor: number, isComplete: boolean): void;
-  /** The token has arrived. */
   arrived(token: Token): void;
-  /** The view has changed. */
   viewChanged(view: RingView): void;
-  /** Reports whether a majority of the machines answers this node. `reached` includes this node. */
-  quorum(hasQuorum: boolean, reached: number): void;
+  /** Reports whether a majority of the machines answers this node. The count includes this node. */
+  quorum(hasQuorum: boolean, reachableCount: number): void;
   /**
    * The request holds the lock until `leaseUntil`, unless the lease is extended. The lock's user
    * must have stopped by then.

@@ -24,19 +24,19 @@ import { Handover, type TokenLocation } from "./token_location.ts";
  * new owner; without a lease the lock can't be granted.
  */
 export class HeartbeatSchedule {
-  readonly #times: RingTimes;
-  #at: Millis = Infinity;
-  #leaseAskedAt: Millis = -Infinity;
+  readonly #timing: RingTimes;
+  #dueAt: Millis = Infinity;
+  #leaseRequestedAt: Millis = -Infinity;
   /** When this node last sent a heartbeat or received one. */
   #lastHeartbeatAt: Millis = -Infinity;
 
   constructor(times: RingTimes) {
-    this.#times = times;
+    this.#timing = times;
   }
 
   /** When the next heartbeat is due, if the token is still here. */
   get at(): Millis {
-    return this.#at;
+    return this.#dueAt;
   }
 
   /**
@@ -44,30 +44,30 @@ export class HeartbeatSchedule {
    * however fast the token circulates.
    */
   tokenArrived(now: Millis): void {
-    const dueAt = Math.max(now, this.#lastHeartbeatAt + this.#times.renewMs);
-    this.#at = Math.min(now + this.#times.firstHeartbeatMs, dueAt);
+    const dueAt = Math.max(now, this.#lastHeartbeatAt + this.#timing.renewMs);
+    this.#dueAt = Math.min(now + this.#timing.firstHeartbeatMs, dueAt);
   }
 
   /** Makes a heartbeat due immediately, to announce a change. */
   sendNow(now: Millis): void {
-    this.#at = now;
+    this.#dueAt = now;
   }
 
   /**
-   * Schedules a lease request, because the lock is wanted or in use here. `leftMs` is the remaining
-   * lease.
+   * Schedules a lease request, because the lock is wanted or in use here. `remainingMs` is the
+   * remaining lease.
    */
-  leaseNeeded(leftMs: Millis, now: Millis): void {
-    const { leaseLowMs, renewMs, leaseRetryMs } = this.#times;
-    const intervalMs = leftMs > leaseLowMs ? renewMs : leaseRetryMs;
-    this.#at = Math.min(this.#at, Math.max(now, this.#leaseAskedAt + intervalMs));
+  leaseNeeded(remainingMs: Millis, now: Millis): void {
+    const { leaseLowMs, renewMs, leaseRetryMs } = this.#timing;
+    const intervalMs = remainingMs > leaseLowMs ? renewMs : leaseRetryMs;
+    this.#dueAt = Math.min(this.#dueAt, Math.max(now, this.#leaseRequestedAt + intervalMs));
   }
 
   /** Records a heartbeat sent by this node. */
   sent(isLease: boolean, now: Millis): void {
-    this.#at = now + this.#times.renewMs;
+    this.#dueAt = now + this.#timing.renewMs;
     this.#lastHeartbeatAt = now;
-    if (isLease) this.#leaseAskedAt = now;
+    if (isLease) this.#leaseRequestedAt = now;
   }
 
   /** Records a heartbeat from another node. */
@@ -93,7 +93,7 @@ export interface OwnerComponents {
 export class Owner {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
-  readonly #times: RingTimes;
+  readonly #timing: RingTimes;
   readonly #acceptor: Acceptor;
   readonly #location: TokenLocation;
   readonly #grants: LockGrants;
@@ -108,22 +108,22 @@ export class Owner {
   /** When the token moves on even if no other node wants it. */
   holdUntil: Millis = Infinity;
 
-  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, parts: OwnerComponents) {
+  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, components: OwnerComponents) {
     this.#options = options;
     this.#outbox = outbox;
-    this.#times = parts.times;
-    this.#rules = parts.rules;
-    this.#acceptor = parts.acceptor;
-    this.#location = parts.location;
-    this.#grants = parts.grants;
-    this.#membership = parts.membership;
-    this.#reachability = parts.reachability;
-    this.#quorum = parts.quorum;
-    this.#probe = parts.probe;
-    this.heartbeats = new HeartbeatSchedule(parts.times);
+    this.#timing = components.times;
+    this.#rules = components.rules;
+    this.#acceptor = components.acceptor;
+    this.#location = components.location;
+    this.#grants = components.grants;
+    this.#membership = components.membership;
+    this.#reachability = components.reachability;
+    this.#quorum = components.quorum;
+    this.#probe = components.probe;
+    this.heartbeats = new HeartbeatSchedule(components.times);
   }
 
-  /** When `use` must be called next, if the token is here. */
+  /** When `advance` must be called next, if the token is here. */
   get deadline(): Millis {
     if (this.isSteppingDown) return this.#stalledUntil;
     // The token stays while it is needed here.
@@ -171,7 +171,7 @@ export class Owner {
       const hop = this.#route(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
-    if (isNeeded) this.#needLease(now);
+    if (isNeeded) this.#scheduleLeaseRequest(now);
     if (now >= this.heartbeats.at) this.#sendHeartbeat(isNeeded, now);
     // A node that is a majority by itself has its lease already.
     if (grants.isDue) this.#grant(now);
@@ -182,11 +182,11 @@ export class Owner {
   pass({ view, to }: NextHop, now: Millis): Token | null {
     const token = this.#token;
     const waiting = this.#membership.waitingAmong(view.members, this.#grants.isWanted, now);
-    const next = { ...token, sequence: token.sequence + 1, view, waiting };
-    if (to === null) return next;
+    const nextToken = { ...token, sequence: token.sequence + 1, view, waiting };
+    if (to === null) return nextToken;
     this.#membership.served(waiting);
     this.#membership.adopt(view, token.epoch);
-    const handover = new Handover(next, to, this.#times.handoverMs, now);
+    const handover = new Handover(nextToken, to, this.#timing.handoverMs, now);
     this.#location.passed(handover);
     this.#send(handover);
     return null;
@@ -207,9 +207,8 @@ export class Owner {
     return false;
   }
 
-  /** Sends a heartbeat to one node, if the token is here. */
   answer(to: ProcessId, now: Millis): void {
-    if (this.#location.here !== null) this.#outbox.send(to, this.#renewal(false, now));
+    if (this.#location.here !== null) this.#outbox.send(to, this.#createRenew(false, now));
   }
 
   /** Handles the reply to a heartbeat, which may extend the lease. */
@@ -234,7 +233,7 @@ export class Owner {
     if (to === null || this.#reachability.isSuspected(to.node, now)) {
       const { node } = to ?? hop.to;
       this.#probe(node, now);
-      // If that was its last probe, try the following member.
+      // If that probe made the member unreachable, try the following member.
       if (to !== null && this.#reachability.isUnreachable(node)) return this.#route(isLeaving, now);
       this.#stalledUntil = this.#reachability.retryAt(node);
       return null;
@@ -281,7 +280,7 @@ export class Owner {
     return true;
   }
 
-  #needLease(now: Millis): void {
+  #scheduleLeaseRequest(now: Millis): void {
     this.heartbeats.leaseNeeded(this.#grants.leaseLeftMs(this.#token.epoch, now), now);
   }
 
@@ -290,15 +289,15 @@ export class Owner {
     const { epoch } = this.#token;
     this.#quorum.askedAll(now);
     this.heartbeats.sent(isLease, now);
-    broadcast(this.#renewal(isLease, now), this.#options, this.#outbox);
+    broadcast(this.#createRenew(isLease, now), this.#options, this.#outbox);
     // A superseded token may only be used until its current lease expires.
     if (!isLease || this.#acceptor.isSuperseded(epoch)) return;
     this.#acceptor.support(epoch, true, now);
     this.#grants.supported(epoch, this.#options.self, now);
-    this.#needLease(now);
+    this.#scheduleLeaseRequest(now);
   }
 
-  #renewal(isLease: boolean, now: Millis): Renew {
+  #createRenew(isLease: boolean, now: Millis): Renew {
     const { epoch, sequence, view } = this.#token;
     return {
       type: "renew",

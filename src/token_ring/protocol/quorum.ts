@@ -18,27 +18,27 @@ import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_option
  * A check fails after this many retries. The first check has more, because the other nodes may be
  * starting as well.
  */
-const RETRIES = 6;
-const FIRST_RETRIES = 10;
+const MAX_RETRIES = 6;
+const MAX_FIRST_CHECK_RETRIES = 10;
 
 /**
- * Probes go to half of the ring. Larger rings probe less often, so that a node's traffic doesn't
- * grow with the ring.
+ * Each check probes half of the ring, so rings above this size check less often. A node's traffic
+ * then doesn't grow with the ring.
  */
-const SMALL_RING = 8;
+const SMALL_RING_SIZE = 8;
 
 export class Quorum {
   readonly #outbox: TokenRingOutbox;
-  readonly #times: RingTimes;
+  readonly #timing: RingTimes;
   readonly #reachability: Reachability;
   readonly #probe: (node: ProcessId, now: Millis) => void;
-  readonly #others: readonly ProcessId[];
+  readonly #peers: readonly ProcessId[];
   /** How many other nodes must answer. */
-  readonly #needed: number;
+  readonly #answersNeeded: number;
   readonly #intervalMs: Millis;
-  #isReached: boolean | null = null;
+  #hasQuorum: boolean | null = null;
   /** The start of the current check; null between checks. */
-  #since: Millis | null = null;
+  #checkStartedAt: Millis | null = null;
   #retries = 0;
   #deadline: Millis = Infinity;
 
@@ -46,26 +46,26 @@ export class Quorum {
   constructor(
     { self, size }: TokenRingOptions,
     outbox: TokenRingOutbox,
-    times: RingTimes,
+    timing: RingTimes,
     reachability: Reachability,
     probe: (node: ProcessId, now: Millis) => void,
   ) {
     this.#outbox = outbox;
-    this.#times = times;
+    this.#timing = timing;
     this.#reachability = reachability;
     this.#probe = probe;
-    this.#others = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
-    this.#needed = majorityOf(size) - 1;
-    this.#intervalMs = times.quorumMs * Math.max(1, size / SMALL_RING);
+    this.#peers = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
+    this.#answersNeeded = majorityOf(size) - 1;
+    this.#intervalMs = timing.quorumMs * Math.max(1, size / SMALL_RING_SIZE);
   }
 
   /** Whether a majority answers; null if unknown. */
   get isReached(): boolean | null {
-    return this.#isReached;
+    return this.#hasQuorum;
   }
 
   get isChecking(): boolean {
-    return this.#since !== null;
+    return this.#checkStartedAt !== null;
   }
 
   /** When `tick` must be called next. */
@@ -80,7 +80,7 @@ export class Quorum {
 
   /** Records that a request was sent to all other machines but `except`. */
   askedAll(now: Millis, except: readonly ProcessId[] = []): void {
-    for (const node of this.#others) {
+    for (const node of this.#peers) {
       if (!except.includes(node)) this.#reachability.asked(node, now);
     }
     this.#startCheck(now);
@@ -94,11 +94,13 @@ export class Quorum {
   /** Starts a check, or repeats its probes. */
   tick(now: Millis): void {
     if (now < this.#deadline) return;
-    if (this.#since !== null) return this.#retry(this.#since, now);
+    if (this.#checkStartedAt !== null) return this.#retry(this.#checkStartedAt, now);
     const answeredAt = (node: ProcessId) => Math.max(-Number.MAX_VALUE, this.#answeredAt(node));
-    const latestFirst = this.#others.toSorted((one, other) => answeredAt(other) - answeredAt(one));
-    const asked = this.#isReached === true ? latestFirst.slice(0, this.#needed) : latestFirst;
-    for (const node of asked) this.#probe(node, now);
+    const latestFirst = this.#peers.toSorted((a, b) => answeredAt(b) - answeredAt(a));
+    const targets = this.#hasQuorum === true
+      ? latestFirst.slice(0, this.#answersNeeded)
+      : latestFirst;
+    for (const node of targets) this.#probe(node, now);
     this.#startCheck(now);
   }
 
@@ -106,45 +108,48 @@ export class Quorum {
    * Stops checking and reports no quorum: a node that takes no part in the ring can't get the lock.
    */
   suspend(now: Millis): void {
-    this.#since = null;
+    this.#checkStartedAt = null;
     this.#deadline = Infinity;
-    this.#set(false, now);
+    this.#setHasQuorum(false, now);
   }
 
-  #set(isReached: boolean, now: Millis): void {
-    if (isReached === this.#isReached) return;
-    if (!isReached) RING_COVERAGE_POINTS.majorityLost.hit();
-    this.#isReached = isReached;
-    const since = isReached ? now - this.#times.quorumMs : this.#since ?? now;
-    this.#outbox.quorum(isReached, 1 + this.#reachability.answeredSince(since));
+  #setHasQuorum(hasQuorum: boolean, now: Millis): void {
+    if (hasQuorum === this.#hasQuorum) return;
+    if (!hasQuorum) RING_COVERAGE_POINTS.majorityLost.hit();
+    this.#hasQuorum = hasQuorum;
+    const since = hasQuorum ? now - this.#timing.quorumMs : this.#checkStartedAt ?? now;
+    this.#outbox.quorum(hasQuorum, 1 + this.#reachability.answeredSince(since));
   }
 
   #startCheck(now: Millis): void {
-    if (this.#since !== null) return;
-    this.#since = now;
+    if (this.#checkStartedAt !== null) return;
+    this.#checkStartedAt = now;
     this.#retries = 0;
-    this.#deadline = now + this.#times.retryMs;
+    this.#deadline = now + this.#timing.retryMs;
     this.#finishIfReached(now);
   }
 
   #retry(since: Millis, now: Millis): void {
-    this.#deadline = now + this.#times.retryMs;
-    if (++this.#retries >= (this.#isReached === null ? FIRST_RETRIES : RETRIES)) {
-      this.#set(false, now);
-      // Answers that are far apart don't add up to a majority.
-      since = this.#since = now;
+    this.#deadline = now + this.#timing.retryMs;
+    if (++this.#retries >= (this.#hasQuorum === null ? MAX_FIRST_CHECK_RETRIES : MAX_RETRIES)) {
+      this.#setHasQuorum(false, now);
+      // Start a new check, so that answers that are far apart don't add up to a majority.
+      since = this.#checkStartedAt = now;
       this.#retries = 0;
     }
-    for (const node of this.#others) if (this.#answeredAt(node) < since) this.#probe(node, now);
+    for (const node of this.#peers) if (this.#answeredAt(node) < since) this.#probe(node, now);
   }
 
   #finishIfReached(now: Millis): void {
-    if (this.#since === null || this.#reachability.answeredSince(this.#since) < this.#needed) {
+    if (
+      this.#checkStartedAt === null ||
+      this.#reachability.answeredSince(this.#checkStartedAt) < this.#answersNeeded
+    ) {
       return;
     }
-    this.#since = null;
+    this.#checkStartedAt = null;
     this.#deadline = now + this.#intervalMs;
-    this.#set(true, now);
+    this.#setHasQuorum(true, now);
   }
 
   #answeredAt(node: ProcessId): Millis {

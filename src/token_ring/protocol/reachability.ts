@@ -9,9 +9,9 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 
 /** A machine is unreachable after this many unanswered requests in a row. */
-const UNREACHABLE_REQUESTS = 5;
+const MAX_UNANSWERED_REQUESTS = 5;
 
-interface Contact {
+interface PeerState {
   answeredAt: Millis;
   /**
    * Requests since the last answer, not counting any sent within `retryMs` of the last counted one.
@@ -23,66 +23,65 @@ interface Contact {
 
 export class Reachability {
   readonly #retryMs: Millis;
-  readonly #contacts: Contact[];
+  readonly #peers: PeerState[];
 
   /** @param retryMs How long a machine has to answer before it is asked again. */
   constructor(size: number, retryMs: Millis) {
     this.#retryMs = retryMs;
-    this.#contacts = Array.from(
+    this.#peers = Array.from(
       { length: size },
       () => ({ answeredAt: -Infinity, unanswered: 0, askedAt: -Infinity }),
     );
   }
 
-  /** Records that the machine was sent a request. */
   asked(node: ProcessId, now: Millis): void {
     if (now < this.retryAt(node)) return;
-    const contact = this.#contacts[node]!;
-    contact.unanswered++;
-    contact.askedAt = now;
+    const peer = this.#peers[node]!;
+    peer.unanswered++;
+    peer.askedAt = now;
   }
 
   answered(node: ProcessId, now: Millis): void {
-    const contact = this.#contacts[node]!;
-    contact.answeredAt = now;
-    contact.unanswered = 0;
+    const peer = this.#peers[node]!;
+    peer.answeredAt = now;
+    peer.unanswered = 0;
   }
 
   /** Forgets unanswered requests, because the machine has accepted the token or has restarted. */
   reset(node: ProcessId): void {
-    this.#contacts[node]!.unanswered = 0;
+    this.#peers[node]!.unanswered = 0;
   }
 
   /** Marks a machine that didn't acknowledge the token as unreachable. */
   markUnreachable(node: ProcessId): void {
-    this.#contacts[node]!.unanswered = UNREACHABLE_REQUESTS;
+    this.#peers[node]!.unanswered = MAX_UNANSWERED_REQUESTS;
   }
 
   answeredAt(node: ProcessId): Millis {
-    return this.#contacts[node]!.answeredAt;
+    return this.#peers[node]!.answeredAt;
   }
 
   /** Returns when the machine may be asked again. */
   retryAt(node: ProcessId): Millis {
-    const { unanswered, askedAt } = this.#contacts[node]!;
-    return unanswered === 0 ? -Infinity : askedAt + this.#retryMs;
+    const { unanswered: unansweredCount, askedAt: requestedAt } = this.#peers[node]!;
+    return unansweredCount === 0 ? -Infinity : requestedAt + this.#retryMs;
   }
 
   /** Returns whether an answer is overdue. */
   isSuspected(node: ProcessId, now: Millis): boolean {
-    const { unanswered, askedAt } = this.#contacts[node]!;
-    return unanswered > 1 || (unanswered === 1 && now >= askedAt + this.#retryMs);
+    const { unanswered: unansweredCount, askedAt: requestedAt } = this.#peers[node]!;
+    return unansweredCount > 1 || (unansweredCount === 1 && now >= requestedAt + this.#retryMs);
   }
 
   /** Returns whether several requests in a row went unanswered. */
   isUnreachable(node: ProcessId): boolean {
-    return this.#contacts[node]!.unanswered >= UNREACHABLE_REQUESTS;
+    return this.#peers[node]!.unanswered >= MAX_UNANSWERED_REQUESTS;
   }
 
   /** Returns how many machines have answered since the given time. */
   answeredSince(since: Millis): number {
     let count = 0;
-    for (const { answeredAt } of this.#contacts) if (answeredAt >= since) count++;
+    for (const { answeredAt } of this.#peers) if (answeredAt >= since) count++;
     return count;
   }
 }

@@ -19,7 +19,7 @@ export interface ListHistory extends ListState {
   readonly successors?: ReadonlyMap<MachineId, MachineId>;
 }
 
-/** The lease and the pace must be the same on all nodes. */
+/** `leaseMs` and `idleHoldMs` must be the same on all nodes. */
 export interface TokenRingOptions {
   /** The node's index in the machines file. */
   readonly self: ProcessId;
@@ -42,7 +42,10 @@ export interface TokenRingOptions {
   readonly isQuarantined: boolean;
   /** Omit it if the list of machines never changes. */
   readonly history?: ListHistory;
-  /** Tokens that this node creates have a higher epoch than this. Other tokens are unaffected. */
+  /**
+   * Tokens that this node creates have a higher epoch than this, because of other rings on its
+   * machine. Other nodes' tokens are unaffected.
+   */
   readonly otherFloor?: number;
   /**
    * A node that has never voted waits up to this long to hear from all machines before it creates a
@@ -135,7 +138,7 @@ export function ringTimes(leaseMs: Millis) {
     wantFirstMs: 50,
     wantMaxMs: 400,
     helloMs: 500,
-    /** The interval for `hello` during `silentStartMs`. */
+    /** The interval for `hello` during `firstTokenDelayMs`. */
     firstHelloMs: 100,
     /**
      * A wanted token circles the ring within this time, unless the lock is held or latency is high.
@@ -151,10 +154,10 @@ export interface RingRules {
   /** Returns how many votes are needed to create a token. */
   votesNeeded(nodes: number): number;
   /**
-   * Returns whether `epoch` is superseded for a node whose highest seen or voted epoch is
-   * `highest`.
+   * Returns whether `epoch` is superseded, given the highest epoch that a node has seen or voted
+   * in.
    */
-  isSuperseded(epoch: number, highest: number): boolean;
+  isSuperseded(epoch: number, highestEpoch: number): boolean;
   /**
    * What to do if the next member doesn't acknowledge the token: elect a new owner, or send the
    * token to the following member.
@@ -179,7 +182,7 @@ export function majorityOf(nodes: number): number {
 /** The correct rules. */
 export const RING_RULES: RingRules = {
   votesNeeded: majorityOf,
-  isSuperseded: (epoch, highest) => epoch < highest,
+  isSuperseded: (epoch, highestEpoch) => epoch < highestEpoch,
   afterSilence: "campaign",
   hasPreVote: true,
   hasCheckQuorum: true,

@@ -40,12 +40,12 @@ export function withSuccessor(
   isEligible: (member: RingMember) => boolean,
 ): RingView | null {
   const index = members.findIndex((member) => member.node === node);
-  const others = [...members.slice(index + 1), ...members.slice(0, Math.max(0, index))];
-  const eligibleIndex = others.findIndex(isEligible);
+  const otherMembers = [...members.slice(index + 1), ...members.slice(0, Math.max(0, index))];
+  const eligibleIndex = otherMembers.findIndex(isEligible);
   if (eligibleIndex < 0) return null;
-  const [first] = others.splice(eligibleIndex, 1);
-  const own = members.filter((member) => member.node === node);
-  return { number: number + 1, members: [...own, first!, ...others] };
+  const [first] = otherMembers.splice(eligibleIndex, 1);
+  const selfMembers = members.filter((member) => member.node === node);
+  return { number: number + 1, members: [...selfMembers, first!, ...otherMembers] };
 }
 
 /**
@@ -54,37 +54,42 @@ export function withSuccessor(
  * taken yet and no smaller cycle is closed.
  */
 export function inRingOrder(members: readonly RingMember[]): RingMember[] {
-  const all = [...new Map(members.map((member) => [member.node, member])).values()]
-    .sort((one, other) => one.node - other.node);
-  const after = preferredSuccessors(all);
-  const followers = new Set(after.values());
+  const sortedMembers = [...new Map(members.map((member) => [member.node, member])).values()]
+    .sort((a, b) => a.node - b.node);
+  const successors = preferredSuccessors(sortedMembers);
+  const followers = new Set(successors.values());
   const ring: RingMember[] = [];
-  for (const head of all) {
+  for (const head of sortedMembers) {
     if (followers.has(head)) continue;
     for (let member: RingMember | undefined = head; member !== undefined;) {
       ring.push(member);
-      member = after.get(member);
+      member = successors.get(member);
     }
   }
   return ring;
 }
 
 /** Maps each member to its preferred successor, where the preference can be honored. */
-function preferredSuccessors(all: readonly RingMember[]): Map<RingMember, RingMember> {
-  const after = new Map<RingMember, RingMember>();
-  const taken = new Set<RingMember>();
-  for (const member of all) {
-    const wanted = all.find(({ node }) => node === member.next);
-    if (wanted === undefined || taken.has(wanted) || chainEnd(wanted, after) === member) continue;
-    after.set(member, wanted);
-    taken.add(wanted);
+function preferredSuccessors(sortedMembers: readonly RingMember[]): Map<RingMember, RingMember> {
+  const successors = new Map<RingMember, RingMember>();
+  const takenSuccessors = new Set<RingMember>();
+  for (const member of sortedMembers) {
+    const preferred = sortedMembers.find(({ node }) => node === member.next);
+    if (
+      preferred === undefined || takenSuccessors.has(preferred) ||
+      chainEnd(preferred, successors) === member
+    ) continue;
+    successors.set(member, preferred);
+    takenSuccessors.add(preferred);
   }
-  return after;
+  return successors;
 }
 
 /** Returns the end of the chain that starts at `member`. */
-function chainEnd(member: RingMember, after: ReadonlyMap<RingMember, RingMember>): RingMember {
+function chainEnd(member: RingMember, successors: ReadonlyMap<RingMember, RingMember>): RingMember {
   let last = member;
-  for (let next = after.get(last); next !== undefined; next = after.get(last)) last = next;
+  for (let next = successors.get(last); next !== undefined; next = successors.get(last)) {
+    last = next;
+  }
   return last;
 }

@@ -13,7 +13,6 @@ const RESEND_MAX_MS: Millis = 200;
 export class Handover {
   readonly token: Token;
   readonly to: RingMember;
-  /** When the handover times out. */
   readonly timeoutAt: Millis;
   #resendAt: Millis;
   #backoffMs = RESEND_FIRST_MS;
@@ -51,7 +50,7 @@ export class TokenLocation {
   #here: Token | null = null;
   #handover: Handover | null = null;
   /** Only increases, so an older token is never accepted. */
-  #last: TokenVersion = { epoch: 0, sequence: 0 };
+  #latestVersion: TokenVersion = { epoch: 0, sequence: 0 };
   #owner: ProcessId | null = null;
   #fence: number | null = null;
   #retiredEpoch = 0;
@@ -77,7 +76,7 @@ export class TokenLocation {
 
   /** The latest token version seen, here or elsewhere. */
   get last(): TokenVersion {
-    return this.#last;
+    return this.#latestVersion;
   }
 
   /** The last known owner; null if unknown. */
@@ -92,24 +91,23 @@ export class TokenLocation {
 
   /** Returns whether this version is later than all seen so far. */
   isNew(version: TokenVersion): boolean {
-    return isNewer(version, this.#last);
+    return isNewer(version, this.#latestVersion);
   }
 
   /** Returns whether a later version has been seen. */
   isOutdated(version: TokenVersion): boolean {
-    return isNewer(this.#last, version);
+    return isNewer(this.#latestVersion, version);
   }
 
   /** Records that the token was received or created here. */
   arrived(token: Token): void {
     this.#here = token;
     this.#handover = null;
-    this.#last = { epoch: token.epoch, sequence: token.sequence };
+    this.#latestVersion = { epoch: token.epoch, sequence: token.sequence };
     this.#owner = this.#self;
     this.#fence = null;
   }
 
-  /** Updates the contents of the token that is here. */
   changed(token: Token): void {
     this.#here = token;
   }
@@ -119,7 +117,7 @@ export class TokenLocation {
     const { epoch, sequence } = handover.token;
     this.#here = null;
     this.#handover = handover;
-    this.#last = { epoch, sequence };
+    this.#latestVersion = { epoch, sequence };
     this.#owner = handover.to.node;
   }
 
@@ -131,7 +129,7 @@ export class TokenLocation {
   seen(version: TokenVersion): boolean {
     const hasArrived = this.#handover?.isDone(version.epoch, version.sequence) ?? false;
     if (hasArrived) this.#handover = null;
-    if (this.isNew(version)) this.#last = version;
+    if (this.isNew(version)) this.#latestVersion = version;
     return hasArrived;
   }
 
@@ -163,6 +161,6 @@ export class TokenLocation {
   }
 }
 
-function isNewer(one: TokenVersion, other: TokenVersion): boolean {
-  return one.epoch > other.epoch || (one.epoch === other.epoch && one.sequence > other.sequence);
+function isNewer(a: TokenVersion, b: TokenVersion): boolean {
+  return a.epoch > b.epoch || (a.epoch === b.epoch && a.sequence > b.sequence);
 }

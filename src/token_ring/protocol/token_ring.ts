@@ -7,9 +7,9 @@
  * the lock only while it also holds a lease from a majority. The rules are in `acceptor.ts` and
  * `lease.ts`.
  *
- * - Getters: `deadline`, `status`, `listWait`, `isListViable`.
+ * - Getters: `deadline`, `status`, `listWait`, `hasListMajority`.
  * - Network input: `receive`, `sawOtherList`, `sawOlderRing`.
- * - Input from the disk: `switched`.
+ * - Input from the disk: `addStoppedMachine`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
  *
@@ -62,7 +62,7 @@ export class TokenRing {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
   readonly #rules: RingRules;
-  readonly #times: RingTimes;
+  readonly #timing: RingTimes;
   readonly #acceptor: Acceptor;
   readonly #election: Election;
   readonly #membership: Membership;
@@ -72,20 +72,18 @@ export class TokenRing {
   readonly #grants: LockGrants;
   readonly #announcements: Announcements;
   readonly #owner: Owner;
-  readonly #change: ListChange;
-  readonly #firstStart: FirstStart;
+  readonly #listChange: ListChange;
+  readonly #firstTokenDelay: FirstStart;
   /** The node creates no token before this time. */
   readonly #earliestStartAt: Millis;
-  /** Whether the node is waiting for a list change to complete. */
-  #isWaiting = false;
-  /** When that wait is reported as a loss of quorum. */
+  #isWaitingForList = false;
+  /** When the wait for a list change is reported as a loss of quorum. */
   #reportWaitAt: Millis = Infinity;
-  /** When the last message arrived. */
-  #heardAt: Millis;
+  #lastMessageAt: Millis;
   /**
    * The deadline for leaving even if no other node has noticed; null unless the node is leaving.
    */
-  #leaveBy: Millis | null = null;
+  #leaveDeadline: Millis | null = null;
   #hasLeft = false;
 
   constructor(
@@ -101,8 +99,8 @@ export class TokenRing {
     this.#options = options;
     this.#outbox = outbox;
     this.#rules = rules;
-    this.#times = times;
-    this.#heardAt = now;
+    this.#timing = times;
+    this.#lastMessageAt = now;
     this.#acceptor = new Acceptor(leaseMs, vote, isQuarantined, now, rules);
     this.#election = new Election(
       { self, votesNeeded, times, hasPreVote: rules.hasPreVote },
@@ -128,28 +126,30 @@ export class TokenRing {
       quorum: this.#quorum,
       probe,
     });
-    this.#change = new ListChange(options, outbox, now);
-    this.#acceptor.observeEpoch(this.#change.floor);
-    this.#firstStart = new FirstStart(options, times, now);
+    this.#listChange = new ListChange(options, outbox, now);
+    this.#acceptor.observeEpoch(this.#listChange.floor);
+    this.#firstTokenDelay = new FirstStart(options, times, now);
     this.#election.skipTo(options.otherFloor ?? 0);
-    const isNew = options.history !== undefined && vote.epoch === 0 && size > 1;
+    const isFirstStart = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
-    this.#earliestStartAt = isNew ? now + random.between(1, 2) * times.firstStartMs : now;
+    this.#earliestStartAt = isFirstStart ? now + random.between(1, 2) * times.firstStartMs : now;
     if (vote.epoch > 0) this.#quorum.start(now);
   }
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#hasLeft) return Infinity;
-    if (this.#change.wait !== null) return Math.min(this.#change.deadline, this.#grants.deadline);
+    if (this.#listChange.wait !== null) {
+      return Math.min(this.#listChange.deadline, this.#grants.deadline);
+    }
     const { here, handover } = this.#location;
     const deadline = Math.min(
-      this.#leaveBy ?? Infinity,
+      this.#leaveDeadline ?? Infinity,
       this.#grants.deadline,
       this.#quorum.deadline,
     );
     if (here !== null) return Math.min(deadline, this.#owner.deadline);
-    const campaignAt = Math.max(this.#election.deadline, this.#firstStart.until);
+    const campaignAt = Math.max(this.#election.deadline, this.#firstTokenDelay.until);
     const tokenAt = handover?.deadline ?? (this.#mayCampaign ? campaignAt : Infinity);
     if (this.#owner.isSteppingDown) return Math.min(deadline, tokenAt);
     return Math.min(
@@ -175,22 +175,22 @@ export class TokenRing {
 
   /** Why the node takes no part in the ring yet; null if it does. */
   get listWait(): ListWait | null {
-    return this.#change.wait;
+    return this.#listChange.wait;
   }
 
   /** Whether a majority of its list is known to run with it. Only meaningful while the node waits. */
   get isListViable(): boolean {
-    return this.#change.isViable;
+    return this.#listChange.isViable;
   }
 
   get #isStarted(): boolean {
-    // A floor alone may come from another ring on this machine.
+    // The epoch floor is no evidence, since it may come from another ring on this machine.
     return this.#election.isStarted || this.#acceptor.vote.epoch > 0 ||
       this.#location.last.epoch > 0;
   }
 
   get #isLeaving(): boolean {
-    return this.#leaveBy !== null;
+    return this.#leaveDeadline !== null;
   }
 
   get #mayCampaign(): boolean {
@@ -226,14 +226,14 @@ export class TokenRing {
    */
   leave(now: Millis): void {
     if (this.#isLeaving) return;
-    this.#leaveBy = now + this.#times.leaveMs;
+    this.#leaveDeadline = now + this.#timing.leaveMs;
     this.#grants.end();
     this.#acceptor.release();
-    // The view in the token isn't enough: a node that has just received our `hello` would add us
-    // again.
+    // Removing this node from the token's view isn't enough: a node that has just received our
+    // `hello` would add it again.
     this.#broadcast({ type: "leave", incarnation: this.#options.incarnation });
     const isOutsideRing = !this.#membership.isMember && this.#location.epoch === null;
-    if (isOutsideRing || this.#change.wait !== null) this.#finishLeaving();
+    if (isOutsideRing || this.#listChange.wait !== null) this.#finishLeaving();
     this.#advance(now);
   }
 
@@ -255,24 +255,24 @@ export class TokenRing {
   /** Handles a well-formed datagram. */
   receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (this.#hasLeft) return;
-    this.#heardAt = now;
-    const isFirst = this.#firstStart.heard(from, now);
-    if (this.#change.wait !== null && !this.#isHandledWhileWaiting(message)) {
-      if (message.type === "hello") this.#change.greeted(from);
+    this.#lastMessageAt = now;
+    const isFirstFromSender = this.#firstTokenDelay.heard(from, now);
+    if (this.#listChange.wait !== null && !this.#isHandledWhileWaiting(message)) {
+      if (message.type === "hello") this.#listChange.greeted(from);
       return;
     }
     switch (message.type) {
       case "query":
-        this.#change.queried(from, message, now);
+        this.#listChange.queried(from, message, now);
         break;
       case "report":
-        this.#change.reported(from, message, now);
+        this.#listChange.reported(from, message, now);
         break;
       case "token":
         this.#receiveToken(from, message, now);
         break;
       case "ack":
-        this.#answered(from, now);
+        this.#recordAnswer(from, now);
         if (!this.#acceptor.isSuperseded(message.epoch)) this.#election.resetTimer(now);
         this.#observeToken(message, now);
         break;
@@ -280,7 +280,7 @@ export class TokenRing {
         this.#receiveHello(from, message, now);
         // The sender may have started after our last `hello`, and be waiting to hear from all
         // machines.
-        if (isFirst && !this.#membership.isMember && !this.#isLeaving) {
+        if (isFirstFromSender && !this.#membership.isMember && !this.#isLeaving) {
           this.#outbox.send(from, this.#hello);
         }
         break;
@@ -301,7 +301,7 @@ export class TokenRing {
         break;
       case "promise":
         if ((message.candidate ?? this.#options.self) !== this.#options.self) return;
-        this.#answered(from, now);
+        this.#recordAnswer(from, now);
         this.#membership.updateMachine(from, message.incarnation, message.next);
         this.#election.promised(from, message, now);
         break;
@@ -314,28 +314,28 @@ export class TokenRing {
   /** Handles the discovery that `sender` runs with another list that overlaps this one. */
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft) return;
-    this.#change.sawOtherList(sender, list, now);
+    this.#listChange.sawOtherList(sender, list, now);
     this.#advance(now);
   }
 
   /** Like `sawOtherList`, for a list that has had a quorum for longer than this node's. */
   sawOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#hasLeft || this.#isLeaving) return;
-    this.#change.yieldTo(sender, list, now);
+    this.#listChange.yieldTo(sender, list, now);
     this.#advance(now);
   }
 
   /** Handles a stopped machine of a previous list whose state file was switched to this list. */
   switched(machine: StoppedMachine, now: Millis): void {
     if (this.#hasLeft) return;
-    this.#change.switched(machine, now);
+    this.#listChange.switched(machine, now);
     this.#advance(now);
   }
 
   /** Returns whether this message is handled while the node waits for a list change. */
   #isHandledWhileWaiting({ type }: RingMessage): boolean {
     return type === "query" || type === "report" ||
-      (type === "renew" && this.#change.yieldsToToken);
+      (type === "renew" && this.#listChange.yieldsToToken);
   }
 
   #receiveToken(from: ProcessId, { to, token }: TokenMessage, now: Millis): void {
@@ -346,8 +346,8 @@ export class TokenRing {
       return this.#refuseSuperseded(from, epoch);
     }
     if (this.#location.isNew(token)) {
-      this.#handedOver(token);
-      this.#take(token, now);
+      this.#confirmHandover(token);
+      this.#takeToken(token, now);
     } else RING_COVERAGE_POINTS.tokenRepeated.hit();
     // Forward the token before acknowledging it, to keep the latency low for waiting nodes.
     this.#advance(now);
@@ -355,14 +355,14 @@ export class TokenRing {
   }
 
   /** A later version of the token in transit proves that its receiver is reachable. */
-  #handedOver({ epoch, sequence }: TokenVersion): void {
+  #confirmHandover({ epoch, sequence }: TokenVersion): void {
     const { handover } = this.#location;
     if (handover?.token.epoch === epoch && sequence >= handover.token.sequence) {
       this.#reachability.reset(handover.to.node);
     }
   }
 
-  #answered(from: ProcessId, now: Millis): void {
+  #recordAnswer(from: ProcessId, now: Millis): void {
     this.#membership.answered(from);
     this.#quorum.answered(from, now);
   }
@@ -376,12 +376,12 @@ export class TokenRing {
   }
 
   /**
-   * An older release that has voted for this node in the first epoch treats each pre-vote as a
-   * new proposal, and postpones its own campaign. A node that receives nothing therefore sends no
-   * pre-votes during every second lease period.
+   * Returns whether to withhold pre-votes. An older release that has voted for this node in the
+   * first epoch treats each pre-vote as a new proposal, and postpones its own campaign. A node that
+   * receives nothing therefore sends no pre-votes during every second lease period.
    */
   #isBackingOff(now: Millis): boolean {
-    const silentLeases = Math.floor((now - this.#heardAt) / this.#options.leaseMs);
+    const silentLeases = Math.floor((now - this.#lastMessageAt) / this.#options.leaseMs);
     return this.#acceptor.highest <= PRE_VOTE_EPOCH && silentLeases % 2 === 1 &&
       this.#rules.hasPreVote;
   }
@@ -400,8 +400,8 @@ export class TokenRing {
   #receiveHello(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
     this.#membership.updateMachine(from, incarnation, next);
     this.#membership.joinRequested(from);
-    // The sender may join the view soon, and must not be removed for requests that went unanswered
-    // while it was away.
+    // Probe the sender, which may join the view soon and must not be removed for requests that went
+    // unanswered while it was away.
     if (this.#quorum.isChecking || this.#reachability.isSuspected(from, now)) {
       this.#probe(from, now);
     }
@@ -411,7 +411,7 @@ export class TokenRing {
   #receiveRenew(from: ProcessId, message: Renew, now: Millis): void {
     const { epoch, incarnation, sentAt } = message;
     if (this.#acceptor.isSuperseded(epoch)) return this.#refuseSuperseded(from, epoch);
-    this.#change.establish();
+    this.#listChange.establish();
     // An owner without a quorum must not keep the others from replacing its token. Older releases
     // keep sending heartbeats in that state.
     const isStalledOwner = !message.hasQuorum && message.fence === null &&
@@ -419,7 +419,7 @@ export class TokenRing {
     const isLease = message.isLease && !isStalledOwner;
     if (!this.#location.isOutdated(message)) {
       if (!isStalledOwner) this.#election.resetTimer(now);
-      this.#heardHeartbeat(from, message, now);
+      this.#recordHeartbeat(from, message, now);
     }
     if (isLease) this.#acceptor.support(epoch, false, now);
     this.#outbox.send(from, { type: "support", epoch, incarnation, sentAt, isLease });
@@ -430,7 +430,7 @@ export class TokenRing {
     this.#outbox.send(from, { type: "refuse", epoch, promised, waitMs: 0 });
   }
 
-  #heardHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
+  #recordHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
     const { epoch, view, fence } = message;
     this.#observeToken(message, now);
     const isNewView = this.#membership.adopt(view, epoch);
@@ -444,23 +444,23 @@ export class TokenRing {
   #receiveSupport(from: ProcessId, message: Support, now: Millis): void {
     const { incarnation, sentAt } = message;
     if (incarnation !== this.#options.incarnation || sentAt > now || this.#isLeaving) return;
-    this.#answered(from, now);
+    this.#recordAnswer(from, now);
     this.#owner.supported(from, message);
   }
 
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
     if (isPreVote(message)) return this.#answerPreVote(from, message, now);
-    const { epoch, last: theirs } = message;
+    const { epoch, last: candidateVersion } = message;
     const { last } = this.#location;
-    const isOutdated = this.#location.isOutdated(theirs);
+    const isOutdated = this.#location.isOutdated(candidateVersion);
     const refusal = this.#election.refusal(from, epoch, isOutdated, now);
     if (refusal !== null) return this.#outbox.send(from, { type: "refuse", epoch, ...refusal });
     const hasVoted = epoch <= this.#acceptor.vote.epoch;
-    this.#change.markUsed();
+    this.#listChange.markUsed();
     if (hasVoted) RING_COVERAGE_POINTS.votedAgain.hit();
     else this.#outbox.store(this.#acceptor.cast(epoch, from, now));
-    // A candidate that can't receive the vote retries forever, and would keep this node from
-    // campaigning.
+    // Only the first vote postpones this node's campaign. A candidate that can't receive the vote
+    // retries forever, and would otherwise keep this node from campaigning.
     if (!hasVoted || !this.#rules.hasPreVote) this.#election.voted(now);
     const { incarnation, next } = this.#options;
     const { number: viewNumber } = this.#membership.view;
@@ -477,7 +477,7 @@ export class TokenRing {
 
   #receiveRefuse(from: ProcessId, message: Refuse, now: Millis): void {
     const { epoch, promised } = message;
-    this.#answered(from, now);
+    this.#recordAnswer(from, now);
     this.#election.refused(from, message, now);
     if (epoch !== this.#location.epoch || !this.#rules.isSuperseded(epoch, promised)) return;
     // One refusal is enough to retire the token. A new one is created as soon as the lock is no
@@ -490,7 +490,7 @@ export class TokenRing {
   /** Records a token version that another node reported, which may confirm the handover. */
   #observeToken({ epoch, sequence }: TokenVersion, now: Millis): void {
     if (this.#acceptor.isSuperseded(epoch)) return;
-    this.#firstStart.end();
+    this.#firstTokenDelay.end();
     this.#quorum.start(now);
     this.#acceptor.observeEpoch(epoch);
     const hasArrived = this.#location.seen({ epoch, sequence });
@@ -502,16 +502,16 @@ export class TokenRing {
 
   #advance(now: Millis): void {
     if (this.#hasLeft) return;
-    if (this.#change.wait !== null && !this.#waitForList(now)) return;
-    if (this.#isWaiting) this.#endWait(now);
+    if (this.#listChange.wait !== null && !this.#waitForList(now)) return;
+    if (this.#isWaitingForList) this.#endWait(now);
     this.#grants.expire(now);
     this.#quorum.tick(now);
     this.#dropSuperseded(now);
-    if (this.#location.here !== null) this.#use(now);
+    if (this.#location.here !== null) this.#runOwner(now);
     if (this.#location.handover !== null) this.#retransmit(this.#location.handover, now);
     if (this.#location.epoch === null && this.#mayCampaign) this.#campaign(now);
     this.#announce(now);
-    if (this.#leaveBy === null || now < this.#leaveBy) return;
+    if (this.#leaveDeadline === null || now < this.#leaveDeadline) return;
     RING_COVERAGE_POINTS.leftUnnoticed.hit();
     this.#finishLeaving();
   }
@@ -519,18 +519,18 @@ export class TokenRing {
   /** Returns whether the wait is over. */
   #waitForList(now: Millis): boolean {
     // Most changes are over within a lease or two.
-    if (!this.#isWaiting) this.#reportWaitAt = now + 2 * this.#options.leaseMs;
-    this.#isWaiting = true;
+    if (!this.#isWaitingForList) this.#reportWaitAt = now + 2 * this.#options.leaseMs;
+    this.#isWaitingForList = true;
     this.#grants.expire(now);
-    this.#change.tick(now);
-    if (this.#change.wait === null) return true;
+    this.#listChange.tick(now);
+    if (this.#listChange.wait === null) return true;
     if (now >= this.#reportWaitAt) this.#quorum.suspend(now);
     return false;
   }
 
   #endWait(now: Millis): void {
-    const { floor } = this.#change;
-    this.#isWaiting = false;
+    const { floor } = this.#listChange;
+    this.#isWaitingForList = false;
     this.#acceptor.observeEpoch(floor);
     // A ring that was running continues without `start`. A node that has just seen the token waits
     // for the next heartbeat.
@@ -539,26 +539,26 @@ export class TokenRing {
   }
 
   /** Takes ownership of a token that was received or created here. */
-  #take(token: Token, now: Millis): void {
-    this.#change.establish();
-    this.#firstStart.end();
+  #takeToken(token: Token, now: Millis): void {
+    this.#listChange.establish();
+    this.#firstTokenDelay.end();
     this.#announcements.satisfied();
     this.#quorum.start(now);
     this.#election.resetTimer(now);
     this.#owner.take(token, now);
   }
 
-  #use(now: Millis): void {
+  #runOwner(now: Millis): void {
     const hop = this.#owner.use(this.#isLeaving, now);
-    if (hop !== null) return this.#pass(hop, now);
+    if (hop !== null) return this.#passToken(hop, now);
     if (!this.#owner.isSteppingDown) this.#election.resetTimer(now);
-    this.#dropSuperseded(now); // Its epoch may be used up.
+    this.#dropSuperseded(now); // The token's epoch may have run out of grants.
   }
 
-  /** Passes the token on. Without other members, it returns immediately. */
-  #pass(hop: NextHop, now: Millis): void {
-    const returned = this.#owner.pass(hop, now);
-    if (returned === null) {
+  /** Passes the token on. Without other members, the token comes straight back. */
+  #passToken(hop: NextHop, now: Millis): void {
+    const keptToken = this.#owner.pass(hop, now);
+    if (keptToken === null) {
       const areOthersWaiting = this.#location.handover!.token.waiting.length > 0;
       this.#election.resetTimer(now);
       this.#announcements.passed(areOthersWaiting, this.#grants.isWanted, now);
@@ -566,7 +566,7 @@ export class TokenRing {
       this.#finishLeaving();
     } else {
       RING_COVERAGE_POINTS.alone.hit();
-      this.#take(returned, now);
+      this.#takeToken(keptToken, now);
       // Don't spin while alone.
       this.#owner.holdUntil = Math.max(this.#owner.holdUntil, now + 1);
     }
@@ -576,21 +576,21 @@ export class TokenRing {
   #retransmit(handover: Handover, now: Millis): void {
     if (!this.#owner.retransmit(handover, now)) return;
     if (this.#isLeaving) this.#finishLeaving();
-    else if (this.#rules.afterSilence === "skip") this.#skip(handover, now);
+    else if (this.#rules.afterSilence === "skip") this.#skipSilentMember(handover, now);
     else this.#election.challenged(handover.token.epoch, now);
   }
 
   /** A planted bug: assumes that a silent member can't have received the token. */
-  #skip({ token, to }: Handover, now: Millis): void {
+  #skipSilentMember({ token, to }: Handover, now: Millis): void {
     const members = token.view.members.filter(({ node }) => node !== to.node);
     const view = { number: token.view.number + 1, members };
-    this.#take({ ...token, view }, now);
+    this.#takeToken({ ...token, view }, now);
     this.#owner.holdUntil = now;
   }
 
   /** Runs the election: requests votes, and creates a new token once there are enough. */
   #campaign(now: Millis): void {
-    if (now < this.#firstStart.until) return;
+    if (now < this.#firstTokenDelay.until) return;
     const { self, incarnation, next } = this.#options;
     const { last } = this.#location;
     const viewNumber = this.#membership.view.number;
@@ -604,18 +604,18 @@ export class TokenRing {
       if (!this.#isBackingOff(now)) this.#broadcast(message, voters);
       this.#quorum.askedAll(now, voters);
     }
-    const victory = this.#election.result(now);
-    if (victory === null) return;
-    const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = victory;
-    this.#change.markUsed();
+    const wonElection = this.#election.result(now);
+    if (wonElection === null) return;
+    const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = wonElection;
+    this.#listChange.markUsed();
     this.#outbox.store(vote);
     // The view contains all voters, and the sequence continues from the last token seen.
     const members = inRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = this.#membership.waitingAmong(voters, false, now);
     const view = { number: number + 1, members };
-    this.#take({ epoch, sequence: sequence + 1, grants: 0, view, waiting }, now);
+    this.#takeToken({ epoch, sequence: sequence + 1, grants: 0, view, waiting }, now);
     this.#owner.heartbeats.sendNow(now);
-    this.#use(now);
+    this.#runOwner(now);
   }
 
   /** Drops a token that is superseded or retired, but not before a current grant has ended. */
@@ -644,7 +644,7 @@ export class TokenRing {
       this.#broadcast({ type: "want", incarnation, next });
     }
     if (now < this.#announcements.helloAt || this.#membership.isMember || this.#isLeaving) return;
-    this.#announcements.sentHello(now < this.#firstStart.until, now);
+    this.#announcements.sentHello(now < this.#firstTokenDelay.until, now);
     this.#broadcast(this.#hello);
   }
 

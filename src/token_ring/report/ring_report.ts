@@ -89,62 +89,64 @@ export function ringReport(input: RingReportInput): RingReport {
 
 function tokenVisits({ events, endAt }: RingHistory): TokenVisit[] {
   const arrivals = events.filter((event) => event.event === "arrived");
-  const next = new Map<number, TokenArrived>();
+  const nextArrivals = new Map<number, TokenArrived>();
   const visits: TokenVisit[] = [];
   // Iterate backwards, so that each token's next arrival is already known.
   for (const arrival of arrivals.toReversed()) {
     const { node, at, epoch, sequence } = arrival;
-    const following = next.get(epoch);
-    const replacement = following === undefined ? nextOfLaterEpoch(next, epoch) : null;
-    const to = following?.at ?? replacement?.at ?? endAt;
+    const nextArrival = nextArrivals.get(epoch);
+    const replacement = nextArrival === undefined ? nextOfLaterEpoch(nextArrivals, epoch) : null;
+    const to = nextArrival?.at ?? replacement?.at ?? endAt;
     visits.push({
       node,
       from: roundToMicros(at),
       to: roundToMicros(Math.max(at, to)),
       epoch,
       sequence,
-      isLast: following === undefined && replacement !== null,
+      isLast: nextArrival === undefined && replacement !== null,
     });
-    next.set(epoch, arrival);
+    nextArrivals.set(epoch, arrival);
   }
   return visits.reverse();
 }
 
 /** Returns the earliest upcoming arrival of a token with a higher epoch, or null. */
 function nextOfLaterEpoch(
-  next: ReadonlyMap<number, TokenArrived>,
+  nextArrivals: ReadonlyMap<number, TokenArrived>,
   epoch: number,
 ): TokenArrived | null {
-  let first: TokenArrived | null = null;
-  for (const arrival of next.values()) {
-    if (arrival.epoch > epoch && (first === null || arrival.at < first.at)) first = arrival;
+  let earliest: TokenArrived | null = null;
+  for (const arrival of nextArrivals.values()) {
+    if (arrival.epoch > epoch && (earliest === null || arrival.at < earliest.at)) {
+      earliest = arrival;
+    }
   }
-  return first;
+  return earliest;
 }
 
 function lockRequests({ events }: RingHistory): LockRequest[] {
-  const uses = new Map<number, { -readonly [Key in keyof LockRequest]: LockRequest[Key] }>();
+  const records = new Map<number, { -readonly [Key in keyof LockRequest]: LockRequest[Key] }>();
   const holders = new Set<number>();
   let lastFence = -Infinity;
   for (const event of events) {
     if (event.event === "arrived") continue;
-    const { request, node, at: exactly } = event;
-    const at = roundToMicros(exactly);
+    const { request, node, at: exactAt } = event;
+    const at = roundToMicros(exactAt);
     const pending = { node, requestedAt: at, grantedAt: null, endedAt: null, fence: null };
-    const use = uses.get(request) ?? { ...pending, isViolation: false };
-    uses.set(request, use);
+    const record = records.get(request) ?? { ...pending, isViolation: false };
+    records.set(request, record);
     if (event.event === "granted") {
-      use.grantedAt = at;
-      use.fence = event.fence;
-      use.isViolation = holders.size > 0 || event.fence <= lastFence;
+      record.grantedAt = at;
+      record.fence = event.fence;
+      record.isViolation = holders.size > 0 || event.fence <= lastFence;
       lastFence = Math.max(lastFence, event.fence);
       holders.add(request);
     } else if (event.event !== "asked") {
-      use.endedAt = at;
+      record.endedAt = at;
       holders.delete(request);
     }
   }
-  return [...uses.values()];
+  return [...records.values()];
 }
 
 /**
@@ -152,12 +154,12 @@ function lockRequests({ events }: RingHistory): LockRequest[] {
  * a duplicate token. Returns null if that never happened.
  */
 function firstDuplicateTokenAt({ events }: RingHistory): Millis | null {
-  const last = new Map<number, number>();
+  const lastSequences = new Map<number, number>();
   for (const event of events) {
     if (event.event !== "arrived") continue;
-    const before = last.get(event.epoch);
-    if (before !== undefined && event.sequence !== before + 1) return event.at;
-    last.set(event.epoch, event.sequence);
+    const previousSequence = lastSequences.get(event.epoch);
+    if (previousSequence !== undefined && event.sequence !== previousSequence + 1) return event.at;
+    lastSequences.set(event.epoch, event.sequence);
   }
   return null;
 }

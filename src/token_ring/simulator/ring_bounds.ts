@@ -14,38 +14,41 @@ import { RECOVERY_LEASES, type RingSimulationOptions } from "./ring_simulation_o
  * If the holder's crash is the only fault, the token is replaced within this many leases. It rarely
  * takes half of that.
  */
-const REPAIR_LEASES = 3;
+const CRASH_RECOVERY_LEASES = 3;
 
 /** Allows for slow clocks and rounding. */
-const MARGIN = 1.2;
+const SAFETY_FACTOR = 1.2;
 
 /** Delays that are this many times shorter than a lease are negligible. */
 const NEGLIGIBLE_DELAY_RATIO = 50;
 
-/** The repair after a crash is checked only if no other fault occurred for this long before it. */
-const CALM_LEASES = 2;
+/**
+ * The recovery from a crash is checked only if no other fault occurred for this many leases before
+ * it.
+ */
+const FAULT_FREE_LEASES = 2;
 
 /**
  * Returns the bounds of a run.
  *
- * @param slowestMs The longest delay of a datagram after healing.
+ * @param maxDelayMs The longest delay of a datagram after healing.
  * @param processes The number of processes that have run.
  */
 export function ringBounds(
   { leaseMs, faults: { lateMaxMs } }: RingSimulationOptions,
-  slowestMs: Millis,
+  maxDelayMs: Millis,
   processes: number,
 ): RingBounds {
   const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = ringTimes(leaseMs);
-  const hopMs = slowestMs + lateMaxMs;
+  const hopMs = maxDelayMs + lateMaxMs;
   return {
-    hopMs: MARGIN * hopMs,
+    hopMs: SAFETY_FACTOR * hopMs,
     // One round trip to the supporters.
-    grantMs: MARGIN * (leaseRetryMs + 2 * hopMs),
+    grantMs: SAFETY_FACTOR * (leaseRetryMs + 2 * hopMs),
     // A token in flight may have missed the first request.
-    noticeMs: MARGIN * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
-    repairMs: REPAIR_LEASES * leaseMs,
-    campaigns: { processes, pauseMs: campaignMinMs / MARGIN },
+    noticeMs: SAFETY_FACTOR * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
+    repairMs: CRASH_RECOVERY_LEASES * leaseMs,
+    campaigns: { processes, pauseMs: campaignMinMs / SAFETY_FACTOR },
   };
 }
 
@@ -64,14 +67,14 @@ export interface TokenCrash {
   readonly node: ProcessId;
   readonly at: Millis;
   /**
-   * When the preceding outage started; null if there was none. The faults that started then don't
-   * excuse a slow repair.
+   * When the preceding outage started; null if there was none. The outage's own faults don't
+   * justify a slow recovery.
    */
   readonly outageAt: Millis | null;
 }
 
 /**
- * Returns the crashes that lost the token and whose repair can be checked, each with the time of
+ * Returns the crashes that lost the token and whose recovery can be checked, each with the time of
  * the next fault.
  */
 export function checkableCrashes(
@@ -82,11 +85,11 @@ export function checkableCrashes(
   const { leaseMs } = options;
   if (!isBenignNetwork(options)) return [];
   return crashes.flatMap(({ node, at, outageAt }) => {
-    const since = (outageAt ?? at) - CALM_LEASES * leaseMs;
+    const since = (outageAt ?? at) - FAULT_FREE_LEASES * leaseMs;
     let calmUntil = Infinity;
     for (const span of spans) {
-      const isThis = span.kind === "crash" && span.process === node && span.at === at;
-      if (isThis || span.at === outageAt || (span.end !== null && span.end < since)) continue;
+      const isThisCrash = span.kind === "crash" && span.process === node && span.at === at;
+      if (isThisCrash || span.at === outageAt || (span.end !== null && span.end < since)) continue;
       calmUntil = Math.min(calmUntil, span.at);
     }
     return calmUntil > at ? [{ node, at, calmUntil }] : [];
@@ -104,15 +107,15 @@ export function calmPeriods(
   const { leaseMs, startMaxMs, grantsPerEpoch } = options;
   if (!isBenignNetwork(options) || grantsPerEpoch < GRANTS_PER_EPOCH) return [];
   const periods: Period[] = [];
-  const calmMs = RECOVERY_LEASES * leaseMs;
-  let since = startMaxMs + calmMs;
-  let backAt = -Infinity;
+  const settleMs = RECOVERY_LEASES * leaseMs;
+  let since = startMaxMs + settleMs;
+  let rejoinedAt = -Infinity;
   for (const { kind, at, end } of spans) {
-    const isAlone = kind === "leave" && at > backAt;
-    if (kind === "leave") backAt = Math.max(backAt, (end ?? Infinity) + leaseMs);
-    if (isAlone) continue;
+    const isSoleLeave = kind === "leave" && at > rejoinedAt;
+    if (kind === "leave") rejoinedAt = Math.max(rejoinedAt, (end ?? Infinity) + leaseMs);
+    if (isSoleLeave) continue;
     if (at > since) periods.push({ since, until: at });
-    since = Math.max(since, (end ?? Infinity) + calmMs);
+    since = Math.max(since, (end ?? Infinity) + settleMs);
   }
   if (since < Infinity) periods.push({ since, until: Infinity });
   return periods;

@@ -107,13 +107,13 @@ const BUGS: readonly RingBug[] = [
       "for another candidate in the same epoch, and both create a token",
     caughtBy: "one-token",
     makeRing: withOutbox(({ send, store }) => {
-      let cast: Vote | null = null;
+      let pendingVote: Vote | null = null;
       return {
-        store: (vote) => cast = vote,
+        store: (vote) => pendingVote = vote,
         send(to, message) {
           send(to, message);
-          if (cast !== null) store(cast);
-          cast = null;
+          if (pendingVote !== null) store(pendingVote);
+          pendingVote = null;
         },
       };
     }),
@@ -161,7 +161,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new CountsLeaseFromAnswer(...args),
   },
   {
-    // correct: the holder counts its lease 2 % shorter than the support behind it.
+    // correct: the holder counts its lease 20 % shorter than the support behind it.
     name: "lease-without-drift",
     explanation:
       "a lease is counted as long as the majority's promise, without a margin, so it outlasts " +
@@ -345,8 +345,8 @@ class AcceptsDuplicateToken extends TokenRing {
     const { token } = message;
     const { epoch, sequence } = this.status;
     const isOld = token.epoch === epoch && token.sequence <= sequence;
-    const taken = isOld ? { ...token, sequence: sequence + 1 } : token;
-    super.receive(from, { ...message, token: taken }, now);
+    const acceptedToken = isOld ? { ...token, sequence: sequence + 1 } : token;
+    super.receive(from, { ...message, token: acceptedToken }, now);
   }
 }
 
@@ -408,7 +408,8 @@ class TrustsAnswersAfterSleep extends TokenRing {
 }
 
 /**
- * The latest lease as the buggy node counts it. `over` is set once the real protocol has ended it.
+ * The latest lease as the buggy node counts it. `pendingLoss` is set once the real protocol has
+ * ended it.
  */
 interface LongLease {
   until: Millis;
@@ -422,11 +423,11 @@ class IgnoresClockDrift extends TokenRing {
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, random: Random, now: Millis) {
     const lease: LongLease = { until: -Infinity, over: null };
-    const longer = (until: Millis) => lease.until = until + options.leaseMs * MAX_DRIFT;
+    const lengthen = (until: Millis) => lease.until = until + options.leaseMs * MAX_DRIFT;
     const extendingOutbox: TokenRingOutbox = {
       ...outbox,
-      granted: (request, fence, until) => outbox.granted(request, fence, longer(until)),
-      extended: (request, until) => outbox.extended(request, longer(until)),
+      granted: (request, fence, until) => outbox.granted(request, fence, lengthen(until)),
+      extended: (request, until) => outbox.extended(request, lengthen(until)),
       lost: (request) => lease.over = { request, until: lease.until },
     };
     super(options, extendingOutbox, random, now);

@@ -19,7 +19,8 @@ export const RING_COSTS = {
 /**
  * Returns the costs of a run. The fault-free costs are measured after the recovery time.
  *
- * @param datagrams The number sent from then until the last request for the lock.
+ * @param datagrams The number sent between the end of the recovery time and the last request for
+ * the lock.
  */
 export function ringCosts(
   history: RingHistory,
@@ -29,26 +30,26 @@ export function ringCosts(
   const { events, settledAt } = history;
   const costs: Partial<Record<keyof typeof RING_COSTS, number>> = {};
   const waits: number[] = [];
-  const meanMs = faults.delayMeanMs + faults.lateMaxMs / 2;
+  const meanDelayMs = faults.delayMeanMs + faults.lateMaxMs / 2;
   for (const { idleMs, hops, grants } of lockWaits(events, settledAt)) {
-    waits.push(idleMs / meanMs / (1 + hops + grants));
+    waits.push(idleMs / meanDelayMs / (1 + hops + grants));
   }
   if (waits.length > 0) costs.wait = median(waits);
   const { hops, grants } = countSince(events, settledAt);
   if (grants > 0) costs.hops = hops / grants;
   if (hops + grants > 0) costs.datagrams = datagrams / (hops + grants);
-  const repairs = repairTimes(history);
-  if (repairs.length > 0) costs.repair = median(repairs) / leaseMs;
-  const made = firstArrivals(events);
-  const last = made.at(-1);
-  if (last === undefined) return costs;
-  costs.elections = last.epoch / made.length;
-  if (last.at > faultPeriodMs) costs.recovery = (last.at - faultPeriodMs) / leaseMs;
+  const recoveryTimesMs = crashRecoveryTimes(history);
+  if (recoveryTimesMs.length > 0) costs.repair = median(recoveryTimesMs) / leaseMs;
+  const tokenCreations = firstArrivals(events);
+  const lastCreation = tokenCreations.at(-1);
+  if (lastCreation === undefined) return costs;
+  costs.elections = lastCreation.epoch / tokenCreations.length;
+  if (lastCreation.at > faultPeriodMs) costs.recovery = (lastCreation.at - faultPeriodMs) / leaseMs;
   return costs;
 }
 
 function median(values: readonly number[]): number {
-  return values.toSorted((one, other) => one - other)[values.length >> 1]!;
+  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
 }
 
 function countSince(events: readonly RingEvent[], since: Millis) {
@@ -62,7 +63,7 @@ function countSince(events: readonly RingEvent[], since: Millis) {
 }
 
 /** Returns the time from each isolated crash until a node received a token. */
-function repairTimes({ events, crashes }: RingHistory): Millis[] {
+function crashRecoveryTimes({ events, crashes }: RingHistory): Millis[] {
   return crashes.flatMap(({ at, calmUntil }) => {
     const next = events.find((event) => event.event === "arrived" && event.at > at);
     return next === undefined || next.at > calmUntil ? [] : [next.at - at];
@@ -71,9 +72,11 @@ function repairTimes({ events, crashes }: RingHistory): Millis[] {
 
 /** Returns the first arrival of each epoch's token, which is its creation. */
 function firstArrivals(events: readonly RingEvent[]): TokenArrived[] {
-  const first: TokenArrived[] = [];
+  const arrivals: TokenArrived[] = [];
   for (const event of events) {
-    if (event.event === "arrived" && event.epoch > (first.at(-1)?.epoch ?? 0)) first.push(event);
+    if (event.event === "arrived" && event.epoch > (arrivals.at(-1)?.epoch ?? 0)) {
+      arrivals.push(event);
+    }
   }
-  return first;
+  return arrivals;
 }

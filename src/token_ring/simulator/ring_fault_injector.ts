@@ -13,15 +13,16 @@ import type { SimulatedNetwork } from "../../simulation/simulator/simulated_netw
 import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
-/** A crash or pause happens within this many steps. */
-const FAULT_STEPS_MAX = 12;
+/** A step is one output of a process, such as a send or a disk write. */
+const MAX_STEPS_UNTIL_FAULT = 12;
 
 /** The longest time until a node has looked up the new address of a silent node. */
-const LOOK_UP_MAX_MS: Millis = 4000;
+const MAX_LOOKUP_MS: Millis = 4000;
 
 /**
- * How a node is cut off. `deaf`: it can't receive. `mute`: it can't send. `late`: it first receives
- * late for a while, and then can't send.
+ * How a node is isolated. `both`: it can neither send nor receive. `deaf`: it can't receive.
+ * `mute`: it can't send. `late`: its incoming messages are delayed for a while, and then it can't
+ * send.
  */
 const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
 
@@ -60,7 +61,7 @@ export class RingFaultInjector {
       faults.holderPauses,
       () => this.pause(this.pickHolder(), this.#drawSteps()),
     );
-    this.scheduleRandomly(faults.holderCuts, () => this.#cutOff(this.pickHolder()));
+    this.scheduleRandomly(faults.holderCuts, () => this.#isolate(this.pickHolder()));
     this.scheduleRandomly(faults.linkCuts, () => this.#cutLink());
     this.scheduleRandomly(faults.leaves, () => this.leave(this.#randomNode()));
     this.scheduleRandomly(faults.sleeps, () => this.#sleep(this.pickHolder()));
@@ -82,7 +83,7 @@ export class RingFaultInjector {
     else if (fault.kind === "clog") this.#clog(fault.links, fault.end);
   }
 
-  /** Clogs end by themselves. */
+  /** Ends a partition. A clog, which delays datagrams, ends by itself. */
   #recover(fault: Fault): void {
     if (fault.kind === "partition") this.#restore(fault.links);
   }
@@ -108,11 +109,13 @@ export class RingFaultInjector {
   pause(self: ProcessId, steps: number): void {
     const { options: { faults, leaseMs }, counts, time } = this.#world;
     const node = this.#nodes[self]!;
-    const spanMs = this.#random.between(0, faults.pauseMaxMs);
+    const durationMs = this.#random.between(0, faults.pauseMaxMs);
     counts.paused++;
-    if (node.users.some(({ isHolding }) => isHolding) && spanMs > leaseMs) counts.pausedHolding++;
+    if (node.users.some(({ isHolding }) => isHolding) && durationMs > leaseMs) {
+      counts.pausedHolding++;
+    }
     node.pause(steps);
-    time.after(spanMs, () => node.resume());
+    time.after(durationMs, () => node.resume());
   }
 
   /** Suspends the machine, which stops its clock. */
@@ -133,7 +136,7 @@ export class RingFaultInjector {
     this.#world.counts.moved++;
     node.crash(0);
     for (const { to: other } of this.linksFrom(self)) {
-      this.cutFor([{ from: other, to: self }], this.#random.between(0, LOOK_UP_MAX_MS));
+      this.cutFor([{ from: other, to: self }], this.#random.between(0, MAX_LOOKUP_MS));
     }
   }
 
@@ -147,13 +150,13 @@ export class RingFaultInjector {
 
   /** Draws the number of steps until a fault hits. Half of the faults hit between turns. */
   #drawSteps(): number {
-    return this.#random.chance(0.5) ? 0 : this.#random.below(FAULT_STEPS_MAX);
+    return this.#random.chance(0.5) ? 0 : this.#random.below(MAX_STEPS_UNTIL_FAULT);
   }
 
   // --- links
 
-  /** Cuts a node off, immediately or after delaying its incoming messages for a while. */
-  #cutOff(self: ProcessId): void {
+  /** Isolates a node, immediately or after delaying its incoming messages for a while. */
+  #isolate(self: ProcessId): void {
     const { options: { leaseMs }, time } = this.#world;
     const mode = CUT_MODES[this.#random.below(CUT_MODES.length)]!;
     const links = this.linksOf(self).filter(({ from }) =>
@@ -175,11 +178,11 @@ export class RingFaultInjector {
     this.cutFor(links, this.#random.between(0, this.#world.options.faults.partitionMaxMs));
   }
 
-  /** Cuts links for `spanMs`, but not beyond the fault period. */
-  cutFor(links: readonly Link[], spanMs: Millis): void {
+  /** Cuts links for `durationMs`, but not beyond the fault period. */
+  cutFor(links: readonly Link[], durationMs: Millis): void {
     const { options: { faultPeriodMs }, time, isHealed } = this.#world;
     if (isHealed) return;
-    const endMs = Math.min(faultPeriodMs, time.nowMs + spanMs);
+    const endMs = Math.min(faultPeriodMs, time.nowMs + durationMs);
     this.#cut(links, endMs);
     time.at(endMs, () => this.#restore(links));
   }
@@ -194,9 +197,9 @@ export class RingFaultInjector {
     for (const { from, to } of links) this.#network.join(from, to);
   }
 
-  /** Holds back the datagrams on these links for `spanMs`. */
-  clogFor(links: readonly Link[], spanMs: Millis): void {
-    this.#clog(links, Math.round((this.#world.time.nowMs + spanMs) * 1000));
+  /** Delays the datagrams on these links for `durationMs`. */
+  clogFor(links: readonly Link[], durationMs: Millis): void {
+    this.#clog(links, Math.round((this.#world.time.nowMs + durationMs) * 1000));
   }
 
   #clog(links: readonly Link[], endMicros: number): void {
@@ -204,14 +207,13 @@ export class RingFaultInjector {
     for (const { from, to } of links) this.#network.clog(from, to, endMicros);
   }
 
-  /** Returns the links to and from all other nodes. */
   linksOf(self: ProcessId): Link[] {
     return this.linksFrom(self).flatMap((link) => [link, { from: link.to, to: self }]);
   }
 
   /** Returns the links to all other nodes. */
   linksFrom(self: ProcessId): Link[] {
-    const others = [...this.#nodes.keys()].filter((node) => node !== self);
-    return others.map((to) => ({ from: self, to }));
+    const otherNodes = [...this.#nodes.keys()].filter((node) => node !== self);
+    return otherNodes.map((to) => ({ from: self, to }));
   }
 }

@@ -19,7 +19,10 @@ import {
 } from "../../simulation/simulator/knob.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
 
-/** A process may crash or pause in the middle of a turn, after one of its next sends or writes. */
+/**
+ * A process may crash or pause in the middle of handling an input, after any of its sends or
+ * writes.
+ */
 export const RING_FAULT_KNOBS = {
   ...DELIVERY_KNOBS,
   ...DISORDER_KNOBS,
@@ -122,11 +125,14 @@ export type RingFaults = FaultValues<typeof RING_FAULT_KNOBS>;
 
 export const NO_RING_FAULTS: RingFaults = faultDefaults(RING_FAULT_KNOBS);
 
-/** Returns the counts of a run's faults and other events, all zero. */
+/**
+ * Returns the counts of a run's faults and other events, all zero. The keys are part of the JSON
+ * output.
+ */
 export function noRingFaultCounts() {
   return {
     ...noFaultCounts(),
-    /** Crashes and pauses in the middle of a turn. */
+    /** Crashes and pauses in the middle of handling an input. */
     struckInTurn: 0,
     /** Crashes of a node that held the lock. */
     crashedHolding: 0,
@@ -146,7 +152,6 @@ export function noRingFaultCounts() {
     slept: 0,
     /** Datagrams that arrived again much later. */
     echoed: 0,
-    /** Graceful leaves. */
     left: 0,
     /** Processes that started while their predecessor's support might still be valid. */
     quarantined: 0,
@@ -159,7 +164,6 @@ export function noRingFaultCounts() {
     /** Epochs that had a token. */
     epochs: 0,
     grants: 0,
-    /** Token hops. */
     hops: 0,
   };
 }

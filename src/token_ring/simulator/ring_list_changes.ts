@@ -15,7 +15,7 @@ import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
-const ROLLING_LEASES = 6;
+const MAX_ROLLOUT_LEASES = 6;
 
 export class RingListChanges {
   readonly #world: RingWorld;
@@ -23,7 +23,7 @@ export class RingListChanges {
   readonly #injector: RingFaultInjector;
   readonly #random: Random;
   /** The files used so far, as indexes into the world's `files`. */
-  readonly #used: number[] = [];
+  readonly #usedFiles: number[] = [];
   /** The share of changes that skip the stragglers. */
   #unfinishedRate = 0;
   /** A majority of the first file, which can keep using that file until it is restarted. */
@@ -45,24 +45,25 @@ export class RingListChanges {
   schedule(starters: ReadonlySet<ProcessId>): void {
     const { listChanges } = this.#world.options.faults;
     if (listChanges === 0) return;
-    const first = this.#useFile([...new Set([...starters, ...this.#drawMachines()])]);
-    for (const node of this.#nodes) node.nextFile = first;
+    const firstFile = this.#useFile([...new Set([...starters, ...this.#drawMachines()])]);
+    for (const node of this.#nodes) node.nextFile = firstFile;
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
-    const machines = this.#world.files[first]!;
+    const machines = this.#world.files[firstFile]!;
     this.#stragglers = new Set(machines.slice(0, majorityOf(machines.length)));
     this.#injector.scheduleRandomly(listChanges, () => this.#change());
   }
 
   /** Returns whether the user of a machine may type `start`. */
   mayStart(node: SimulatedRingNode): boolean {
-    const isFirstFile = this.#used.length === 0 || node.nextFile === this.#used[0];
-    return isFirstFile || !node.isNew || this.#isSafe(this.#world.files[node.nextFile]!) ||
+    const isFirstFile = this.#usedFiles.length === 0 || node.nextFile === this.#usedFiles[0];
+    return isFirstFile || !node.isNew ||
+      this.#hasMinorityOfNewMachines(this.#world.files[node.nextFile]!) ||
       this.#nodes.every(({ isNew }) => isNew);
   }
 
   /**
-   * Gives a machine the file that lists all machines, and kills its process if that uses another
-   * list.
+   * Gives a machine the file that lists all machines, and kills its process if the process uses
+   * another list.
    */
   finish(node: SimulatedRingNode): void {
     node.nextFile = 0;
@@ -72,18 +73,18 @@ export class RingListChanges {
   #change(): void {
     const { time, options: { leaseMs }, files, counts } = this.#world;
     const machines = this.#random.chance(0.3)
-      ? files[this.#used[this.#random.below(this.#used.length)]!]!
+      ? files[this.#usedFiles[this.#random.below(this.#usedFiles.length)]!]!
       : this.#drawMachines();
-    if (!this.#isSafe(machines)) return;
+    if (!this.#hasMinorityOfNewMachines(machines)) return;
     counts.listChanges++;
     const file = this.#useFile(machines);
-    const rollingMs = this.#random.between(0, ROLLING_LEASES * leaseMs);
+    const rolloutMs = this.#random.between(0, MAX_ROLLOUT_LEASES * leaseMs);
     const isUnfinished = this.#random.chance(this.#unfinishedRate);
     for (const node of this.#nodes) {
       // Operators often forget a removed machine, which then keeps running with its old file.
       if (!machines.includes(node.self) && this.#random.chance(0.7)) continue;
       if (isUnfinished && this.#stragglers.has(node.self)) continue;
-      time.after(this.#random.between(0, rollingMs), () => this.#restart(node, file));
+      time.after(this.#random.between(0, rolloutMs), () => this.#restart(node, file));
     }
   }
 
@@ -95,7 +96,7 @@ export class RingListChanges {
     else node.crash(0);
   }
 
-  #isSafe(machines: readonly ProcessId[]): boolean {
+  #hasMinorityOfNewMachines(machines: readonly ProcessId[]): boolean {
     const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
     return newMachines.length < majorityOf(machines.length);
   }
@@ -108,10 +109,10 @@ export class RingListChanges {
   /** Returns the index of the file with these machines, adding the file if it is new. */
   #useFile(machines: readonly ProcessId[]): number {
     const { files } = this.#world;
-    const sorted = machines.toSorted((one, other) => one - other);
-    const known = files.findIndex((file) => file.join() === sorted.join());
-    const file = known >= 0 ? known : files.push(sorted) - 1;
-    this.#used.push(file);
+    const sortedMachines = machines.toSorted((a, b) => a - b);
+    const existingIndex = files.findIndex((file) => file.join() === sortedMachines.join());
+    const file = existingIndex >= 0 ? existingIndex : files.push(sortedMachines) - 1;
+    this.#usedFiles.push(file);
     return file;
   }
 }

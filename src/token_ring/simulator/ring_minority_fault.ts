@@ -20,14 +20,17 @@ import type { SimulatedRingNode } from "./simulated_ring_node.ts";
  */
 const ADAPTATION_LEASES = 8;
 
-/** After that, a request in the majority waits no longer than this while the lock is free. */
-const WAIT_LEASES = 3;
+/**
+ * Once the ring has adapted, a request in the majority waits at most this many leases while the
+ * lock is free.
+ */
+const MAX_WAIT_LEASES = 3;
 
 /**
- * The fault of one machine. `deaf`: it can't receive. `mute`: it can't send. `patchy`: each of its
- * links may be cut, in either direction. `link`: one direction of one link is cut.
+ * The fault of one machine. `deaf`: it can't receive. `mute`: it can't send. `random-links`: each
+ * of its links may be cut, in either direction. `link`: one direction of one link is cut.
  */
-const MODES = ["deaf", "deaf", "deaf", "mute", "patchy", "link", "link"] as const;
+const FAULT_MODES = ["deaf", "deaf", "deaf", "mute", "random-links", "link", "link"] as const;
 
 /** Cuts the links, and records the nodes' state just before healing. */
 export class RingMinorityFault {
@@ -36,7 +39,7 @@ export class RingMinorityFault {
   readonly #injector: RingFaultInjector;
   readonly #random: Random;
   #links: readonly Link[] = [];
-  #healthy: readonly ProcessId[] = [];
+  #healthyNodes: readonly ProcessId[] = [];
   /** When the fault started; null if it hasn't, or if the ring had no token by then. */
   #startedAt: Millis | null = null;
 
@@ -66,15 +69,15 @@ export class RingMinorityFault {
     const { time, spans, options } = this.#world;
     const startedAt = this.#startedAt;
     if (startedAt === null || !isBenignNetwork(options)) return null;
-    const others = spans.all.filter(({ links }) => links !== this.#links);
-    const calmAt = Math.max(startedAt, ...others.map(({ end }) => end ?? Infinity));
-    const since = calmAt + ADAPTATION_LEASES * options.leaseMs;
+    const otherFaults = spans.all.filter(({ links }) => links !== this.#links);
+    const otherFaultsEndAt = Math.max(startedAt, ...otherFaults.map(({ end }) => end ?? Infinity));
+    const since = otherFaultsEndAt + ADAPTATION_LEASES * options.leaseMs;
     if (since >= time.nowMs) return null;
     return {
       since,
       until: time.nowMs,
-      healthy: this.#healthy,
-      waitMs: WAIT_LEASES * options.leaseMs,
+      healthy: this.#healthyNodes,
+      waitMs: MAX_WAIT_LEASES * options.leaseMs,
       hasQuorum: this.#nodes.map(({ self }) => this.#hasQuorum(self)),
       reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.isCutOff === false),
     };
@@ -82,13 +85,13 @@ export class RingMinorityFault {
 
   #start(): void {
     const { time, counts, options: { nodes, faults, leaseMs } } = this.#world;
-    const count = 1 + this.#random.below(nodes - majorityOf(nodes));
-    const drawn = chooseSome(nodes, nodes, this.#random);
+    const minoritySize = 1 + this.#random.below(nodes - majorityOf(nodes));
+    const shuffledNodes = chooseSome(nodes, nodes, this.#random);
     const order = this.#random.chance(0.35)
-      ? [...new Set([this.#injector.pickHolder(), ...drawn])]
-      : drawn;
-    this.#healthy = order.slice(count);
-    this.#links = order.slice(0, count).flatMap((node) => this.#drawLinks(node));
+      ? [...new Set([this.#injector.pickHolder(), ...shuffledNodes])]
+      : shuffledNodes;
+    this.#healthyNodes = order.slice(minoritySize);
+    this.#links = order.slice(0, minoritySize).flatMap((node) => this.#drawLinks(node));
     this.#injector.cutFor(this.#links, faults.oneWayMs);
     counts.lastingFaults++;
     if (this.#nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
@@ -109,19 +112,19 @@ export class RingMinorityFault {
   }
 
   #drawLinks(node: ProcessId): Link[] {
-    const mode = MODES[this.#random.below(MODES.length)]!;
+    const mode = FAULT_MODES[this.#random.below(FAULT_MODES.length)]!;
     const links = this.#injector.linksOf(node);
     if (mode === "link") return [links[this.#random.below(links.length)]!];
     return links.filter(({ to }) =>
-      mode === "patchy" ? this.#random.chance(0.35) : (to === node) === (mode === "deaf")
+      mode === "random-links" ? this.#random.chance(0.35) : (to === node) === (mode === "deaf")
     );
   }
 
   /** Returns whether a machine has two-way contact with a majority. */
   #hasQuorum(node: ProcessId): boolean {
-    const lost = this.#links.filter(({ from, to }) => from === node || to === node)
+    const lostPeers = this.#links.filter(({ from, to }) => from === node || to === node)
       .map(({ from, to }) => from === node ? to : from);
     const size = this.#nodes.length;
-    return size - new Set(lost).size >= majorityOf(size);
+    return size - new Set(lostPeers).size >= majorityOf(size);
   }
 }

@@ -37,8 +37,8 @@ import type { RingPacket, RingWorld, Trigger } from "./ring_world.ts";
 import { SimulatedLockUser } from "./simulated_lock_user.ts";
 import { FULL_FILE_COUNT, SimulatedRingNode } from "./simulated_ring_node.ts";
 
-/** Separate streams of random numbers, so that draws stay independent. */
-const STREAM = {
+/** Separate PRNG streams, so that draws stay independent. */
+const RANDOM_STREAMS = {
   links: 1,
   workload: 3,
   node: 4,
@@ -51,19 +51,18 @@ const STREAM = {
 
 const LIST_FETCH_MAX_MS: Millis = 300;
 
-/** The longest delay of a late duplicate. */
+/** The longest delay of a late duplicate, in leases. */
 const LATE_DUPLICATE_LEASES = 2;
 
 /** How often to check whether the run can end. */
-const CHECK_MS: Millis = 50;
+const END_CHECK_INTERVAL_MS: Millis = 50;
 
 /** Limits memory use if a bug makes tokens multiply. */
-const DATAGRAMS_IN_FLIGHT_MAX = 20_000;
+const MAX_DATAGRAMS_IN_FLIGHT = 20_000;
 
-/** The longest interval between `want` messages. */
-const WANT_MS: Millis = 500;
+const MAX_WANT_INTERVAL_MS: Millis = 500;
 
-const EVENT_NUMBER: Readonly<Record<RingEvent["event"], number>> = {
+const EVENT_HASH_CODES: Readonly<Record<RingEvent["event"], number>> = {
   asked: 1,
   withdrawn: 2,
   granted: 3,
@@ -84,15 +83,15 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   readonly counts = noRingFaultCounts();
   /**
    * The machines of each machines file, in that file's order. The first file has them in numerical
-   * order. Files from index `FILES` on list only some machines.
+   * order. Files from index `FULL_FILE_COUNT` on list only some machines.
    */
   readonly files: (readonly ProcessId[])[];
   readonly #network: SimulatedNetwork;
   readonly #nodes: SimulatedRingNode[] = [];
   readonly #events: RingEvent[] = [];
   readonly #starters: ReadonlySet<ProcessId>;
-  /** The machines whose firewalls reject. */
-  readonly #rejecting: ReadonlySet<ProcessId>;
+  /** The machines whose firewalls reject datagrams instead of dropping them. */
+  readonly #rejectingNodes: ReadonlySet<ProcessId>;
   readonly #targetedFaults: RingTargetedFaults;
   readonly #listChanges: RingListChanges;
   readonly #minorityFault: RingMinorityFault;
@@ -100,11 +99,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   readonly #epochs = new Set<number>();
   readonly #arrivals: ArrivalOrder;
   readonly #duplicateRandom: Random;
-  #inFlight = 0;
+  #inFlightCount = 0;
   /** Crashes of nodes that held the token, or were about to create it. */
   readonly #tokenCrashes: TokenCrash[] = [];
   /** The longest delay of a datagram after healing. */
-  #slowestMs: Millis = 0;
+  #maxDelayMs: Millis = 0;
   /** The number of datagrams sent by the start and by the end of the load phase. */
   #sentAtLoadStart = 0;
   #sentAtLoadEnd = 0;
@@ -119,35 +118,37 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   constructor(options: RingSimulationOptions) {
     const { nodes, faults, starters, lateNodes, faultPeriodMs } = options;
     super(options);
-    const random = randomStream(options, STREAM.files);
-    const all = Array.from({ length: nodes }, (_, node) => node);
+    const random = randomStream(options, RANDOM_STREAMS.files);
+    const allNodes = Array.from({ length: nodes }, (_, node) => node);
     this.files = [
-      all,
+      allNodes,
       ...Array.from({ length: FULL_FILE_COUNT - 1 }, () => chooseSome(nodes, nodes, random)),
     ];
     this.#arrivals = new ArrivalOrder(nodes);
-    this.#duplicateRandom = randomStream(options, STREAM.lateDuplicates);
+    this.#duplicateRandom = randomStream(options, RANDOM_STREAMS.lateDuplicates);
     this.#network = new SimulatedNetwork({
       size: nodes,
       links: null,
-      random: randomStream(options, STREAM.links),
+      random: randomStream(options, RANDOM_STREAMS.links),
       faults: { ...NO_FAULTS, ...faults },
       counts: this.counts,
       attacker: {
-        random: randomStream(options, STREAM.attacker),
+        random: randomStream(options, RANDOM_STREAMS.attacker),
         onDefect: (description) => this.defect(description),
       },
     });
-    const firewalls = randomStream(options, STREAM.firewalls);
+    const firewalls = randomStream(options, RANDOM_STREAMS.firewalls);
     const { rejectRate } = faults;
-    this.#rejecting = new Set(all.filter(() => rejectRate > 0 && firewalls.chance(rejectRate)));
+    this.#rejectingNodes = new Set(
+      allNodes.filter(() => rejectRate > 0 && firewalls.chance(rejectRate)),
+    );
     this.#starters = new Set(chooseSome(nodes, Math.min(starters, nodes), this.random));
-    const late = new Set(chooseSome(nodes, Math.min(lateNodes, nodes), this.random));
+    const lateStarters = new Set(chooseSome(nodes, Math.min(lateNodes, nodes), this.random));
     for (let node = 0; node < nodes; node++) {
       this.#addNode(node);
-      const startMs = late.has(node) ? this.random.between(0, faultPeriodMs) : 0;
+      const startMs = lateStarters.has(node) ? this.random.between(0, faultPeriodMs) : 0;
       this.time.after(startMs, () => this.start(node));
-      if (late.has(node)) this.spans.begin("late", node);
+      if (lateStarters.has(node)) this.spans.begin("late", node);
     }
     const injector = new RingFaultInjector(this, this.#nodes, this.#network, this.random);
     this.#targetedFaults = new RingTargetedFaults(this, this.#nodes, injector, this.random);
@@ -171,7 +172,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   observe(observation: Untimed<RingEvent>): void {
     const event: RingEvent = { ...observation, at: this.time.nowMs };
     this.#events.push(event);
-    this.time.note(EVENT_NUMBER[event.event] * 4096 + event.node);
+    this.time.note(EVENT_HASH_CODES[event.event] * 4096 + event.node);
     if (event.event === "arrived") this.#epochs.add(event.epoch);
     if (event.event === "granted") this.time.note(event.fence);
   }
@@ -182,13 +183,13 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void {
-    const number = this.#arrivals.sent();
+    const sendIndex = this.#arrivals.sent();
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
-      if (++this.#inFlight > DATAGRAMS_IN_FLIGHT_MAX) this.defect("the network is flooded");
-      if (this.isHealed) this.#slowestMs = Math.max(this.#slowestMs, at / 1000 - this.time.nowMs);
+      if (++this.#inFlightCount > MAX_DATAGRAMS_IN_FLIGHT) this.defect("the network is flooded");
+      if (this.isHealed) this.#maxDelayMs = Math.max(this.#maxDelayMs, at / 1000 - this.time.nowMs);
       this.time.at(at / 1000, () => {
-        this.#inFlight--;
-        if (this.#arrivals.isOvertaken(number, from, to)) this.counts.reordered++;
+        this.#inFlightCount--;
+        if (this.#arrivals.isOvertaken(sendIndex, from, to)) this.counts.reordered++;
         this.#nodes[to]!.receive(packet, this.#nodes[from]!);
         this.#duplicateLate(from, to, packet);
       });
@@ -200,7 +201,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
    * closed port.
    */
   isRejected(from: ProcessId, to: ProcessId): boolean {
-    if (!this.#rejecting.has(to)) return false;
+    if (!this.#rejectingNodes.has(to)) return false;
     const isRejected = this.#network.isCut(from, to) || !this.#nodes[to]!.isRunning;
     if (isRejected) this.counts.rejected++;
     return isRejected;
@@ -235,8 +236,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       settledAt: this.#settledAt,
       quietAt: this.#quietAt,
       endAt: this.time.nowMs,
-      noticeMs: this.#noticeMs,
-      bounds: ringBounds(options, this.#slowestMs, processes),
+      noticeMs: this.#wantDeliveryMs,
+      bounds: ringBounds(options, this.#maxDelayMs, processes),
       crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, options),
       calm: calmPeriods(this.spans.all, options),
       ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
@@ -256,13 +257,13 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
    * The time within which a request is noticed after healing: waiting nodes repeat it, and nothing
    * is lost. An exponential delay exceeds twenty times its mean once in half a billion draws.
    */
-  get #noticeMs(): Millis {
+  get #wantDeliveryMs(): Millis {
     const { delayMinMs, delayMeanMs, lateMaxMs } = this.options.faults;
-    return WANT_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) + lateMaxMs;
+    return MAX_WANT_INTERVAL_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) + lateMaxMs;
   }
 
   /** The longest time that all users together need to hold the lock once each. */
-  get #usesMs(): Millis {
+  get #totalHoldMs(): Millis {
     const { nodes, users, holdMaxMs, longHoldRate, longHoldMaxMs } = this.options;
     const longestMs = longHoldRate > 0 ? Math.max(holdMaxMs, longHoldMaxMs) : holdMaxMs;
     return nodes * users * longestMs;
@@ -270,17 +271,17 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   #addNode(self: ProcessId): void {
     const { nodes, successorRequestRate, users } = this.options;
-    const random = randomStream(this.options, STREAM.node, self);
+    const random = randomStream(this.options, RANDOM_STREAMS.node, self);
     const hasPreferredNext = nodes > 1 && random.chance(successorRequestRate);
     const next = hasPreferredNext ? (self + 1 + random.below(nodes - 1)) % nodes : null;
     const node = new SimulatedRingNode(
       this,
-      randomStream(this.options, STREAM.ring, self),
+      randomStream(this.options, RANDOM_STREAMS.ring, self),
       self,
       next,
     );
     for (let user = 0; user < users; user++) {
-      const random = randomStream(this.options, STREAM.workload, self, user);
+      const random = randomStream(this.options, RANDOM_STREAMS.workload, self, user);
       node.users.push(new SimulatedLockUser(this, random, node));
     }
     this.#nodes.push(node);
@@ -338,27 +339,31 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
     this.time.after(recoveryMs + loadMs, () => {
       this.isQuiet = true;
       this.#sentAtLoadEnd = this.#arrivals.sentCount;
-      this.#awaitSettling(this.time.nowMs + this.options.livenessMs + this.#usesMs);
+      this.#awaitSettling(this.time.nowMs + this.options.livenessMs + this.#totalHoldMs);
     });
   }
 
   /** Ends the run once all users have been served and the token has then visited every node. */
   #awaitSettling(endMs: Millis): void {
-    const missing = this.#nodes.filter(({ users }) => users.some(({ isIdle }) => !isIdle));
-    this.#unsettled = missing.length === 0
+    const pendingNodes = this.#nodes.filter(({ users }) => users.some(({ isIdle }) => !isIdle));
+    this.#unsettled = pendingNodes.length === 0
       ? null
-      : `at node ${missing.map(({ self }) => self).join(", ")} a user still waits for the lock, ` +
+      : `at node ${
+        pendingNodes.map(({ self }) => self).join(", ")
+      } a user still waits for the lock, ` +
         "or holds it";
     if (this.#unsettled === null && this.#quietAt === Infinity) this.#quietAt = this.time.nowMs;
     if (this.#unsettled === null) this.#unsettled = this.#describeUnvisited();
     if (this.#unsettled === null || this.time.nowMs >= endMs) this.end();
-    else this.time.after(CHECK_MS, () => this.#awaitSettling(endMs));
+    else this.time.after(END_CHECK_INTERVAL_MS, () => this.#awaitSettling(endMs));
   }
 
   #describeUnvisited(): string | null {
-    const missing = new Set(this.#nodes.keys());
-    for (const { node } of arrivalsSince(this.#events, this.#quietAt)) missing.delete(node);
-    return missing.size === 0 ? null : `the token has not reached node ${[...missing].join(", ")}`;
+    const pendingNodes = new Set(this.#nodes.keys());
+    for (const { node } of arrivalsSince(this.#events, this.#quietAt)) pendingNodes.delete(node);
+    return pendingNodes.size === 0
+      ? null
+      : `the token has not reached node ${[...pendingNodes].join(", ")}`;
   }
 }
 

@@ -12,7 +12,8 @@ import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**
- * The time that a ring has to recover from losing the first node that it elects after an outage.
+ * The number of leases that a ring has to recover from losing the first node that it elects after
+ * an outage.
  */
 export const POST_OUTAGE_CRASH_LEASES = 6;
 
@@ -23,10 +24,7 @@ export class RingTargetedFaults {
   readonly #random: Random;
   /** The trigger that the next targeted fault waits for; null if none is armed. */
   #armedTrigger: Trigger | null = null;
-  /**
-   * When the outage started whose first elected node will crash until healing; null if no such
-   * crash is pending.
-   */
+  /** When the outage started, if the first node elected after it is to crash; otherwise null. */
   #outageStartedAt: Millis | null = null;
   /** The nodes that stay down until everything heals. */
   readonly #downUntilHealed = new Set<ProcessId>();
@@ -81,10 +79,10 @@ export class RingTargetedFaults {
     });
   }
 
-  #crashElectionWinner(node: SimulatedRingNode, since: Millis): void {
+  #crashElectionWinner(node: SimulatedRingNode, outageStartedAt: Millis): void {
     this.#outageStartedAt = null;
     this.#world.counts.ambushed++;
-    this.#world.tokenLost(node.self, since);
+    this.#world.tokenLost(node.self, outageStartedAt);
     this.#downUntilHealed.add(node.self);
     node.crash(0);
   }
@@ -130,19 +128,22 @@ export class RingTargetedFaults {
    */
   #restartInBareQuorum(): void {
     const { time, options: { nodes } } = this.#world;
-    const user = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
-    const holder = user?.self ?? this.#injector.pickHolder();
-    const others = chooseSome(nodes, nodes, this.#random).filter((node) => node !== holder);
-    const supporters = others.splice(0, majorityOf(nodes) - 1);
-    const spanMs = this.#drawLeases(0.8, 2);
-    this.#injector.cutFor(linksBetween(holder, others), spanMs + this.#drawLeases(0.5, 1.5));
-    time.after(spanMs, () => {
+    const holderNode = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
+    const holder = holderNode?.self ?? this.#injector.pickHolder();
+    const otherNodes = chooseSome(nodes, nodes, this.#random).filter((node) => node !== holder);
+    const supporters = otherNodes.splice(0, majorityOf(nodes) - 1);
+    const durationMs = this.#drawLeases(0.8, 2);
+    this.#injector.cutFor(
+      linksBetween(holder, otherNodes),
+      durationMs + this.#drawLeases(0.5, 1.5),
+    );
+    time.after(durationMs, () => {
       if (this.#world.isHealed) return;
       if (this.#random.chance(0.3)) return this.#delayAnswers(holder);
-      const last = supporters[0]!;
-      this.#holderBySupporter.set(last, holder);
-      if (this.#random.chance(0.5)) this.#injector.leave(last);
-      else this.#nodes[last]!.crash(0);
+      const lastSupporter = supporters[0]!;
+      this.#holderBySupporter.set(lastSupporter, holder);
+      if (this.#random.chance(0.5)) this.#injector.leave(lastSupporter);
+      else this.#nodes[lastSupporter]!.crash(0);
     });
   }
 
@@ -178,6 +179,6 @@ export class RingTargetedFaults {
 }
 
 /** Returns the links between one node and each of the others, in both directions. */
-function linksBetween(node: ProcessId, others: readonly ProcessId[]): Link[] {
-  return others.flatMap((other) => [{ from: node, to: other }, { from: other, to: node }]);
+function linksBetween(node: ProcessId, otherNodes: readonly ProcessId[]): Link[] {
+  return otherNodes.flatMap((other) => [{ from: node, to: other }, { from: other, to: node }]);
 }

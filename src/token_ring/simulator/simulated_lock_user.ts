@@ -16,10 +16,10 @@ import type { RingWorld } from "./ring_world.ts";
  * How long the lock may stay in use after its node's process has crashed, unless the lease expires
  * first.
  */
-const ORPHAN_MAX_MS: Millis = 1000;
+const MAX_ORPHANED_HOLD_MS: Millis = 1000;
 
-/** One holding of the lock. */
-interface Hold {
+/** One period of holding the lock. */
+interface LockHold {
   readonly request: LockRequest;
   /** On the machine's clock. */
   leaseUntil: Millis;
@@ -38,9 +38,8 @@ export class SimulatedLockUser {
   readonly #world: RingWorld;
   readonly #random: Random;
   readonly #node: LockNode;
-  /** The pending request. */
-  #waiting: LockRequest | null = null;
-  #hold: Hold | null = null;
+  #pendingRequest: LockRequest | null = null;
+  #hold: LockHold | null = null;
   /** Whether the user cancels its request when the token arrives, rather than after a timeout. */
   #cancelsOnToken = false;
   /** Identifies the latest scheduled action; scheduling a new one cancels the previous one. */
@@ -54,22 +53,22 @@ export class SimulatedLockUser {
 
   /** Whether the user neither waits for the lock nor holds it. */
   get isIdle(): boolean {
-    return this.#waiting === null && this.#hold === null;
+    return this.#pendingRequest === null && this.#hold === null;
   }
 
   get isHolding(): boolean {
     return this.#hold !== null;
   }
 
-  /** Returns whether this request belongs to the user. */
   has(request: LockRequest): boolean {
-    return this.#waiting === request || (this.#hold !== null && this.#hold.request === request);
+    return this.#pendingRequest === request ||
+      (this.#hold !== null && this.#hold.request === request);
   }
 
   /** Starts requesting the lock repeatedly, with pauses in between. */
   start(): void {
     const { pauseMinMs, pauseMaxMs } = this.#world.options;
-    this.#after(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#request());
+    this.#scheduleAction(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#request());
   }
 
   /** Releases the lock and withdraws any request, because the process is about to leave. */
@@ -88,7 +87,7 @@ export class SimulatedLockUser {
     // Stopping may be quick, or take until the lease expires.
     const hold = this.#hold;
     if (this.#random.chance(0.5)) {
-      this.#world.time.after(this.#random.between(0, ORPHAN_MAX_MS), () => {
+      this.#world.time.after(this.#random.between(0, MAX_ORPHANED_HOLD_MS), () => {
         if (this.#hold === hold) this.#endHold();
       });
     }
@@ -100,16 +99,16 @@ export class SimulatedLockUser {
     if (this.#node.clock.now >= leaseUntil) {
       counts.late++;
       this.#withdraw();
-      this.#after(0, () => this.#release(request));
+      this.#scheduleAction(0, () => this.#release(request));
       return;
     }
     counts.grants++;
-    this.#waiting = null;
+    this.#pendingRequest = null;
     this.#world.observe({ event: "granted", node: this.#node.self, request, fence });
     const hold = { request, leaseUntil };
     this.#hold = hold;
-    this.#guard(hold);
-    this.#after(this.#drawHoldMs(), () => {
+    this.#enforceLease(hold);
+    this.#scheduleAction(this.#drawHoldMs(), () => {
       this.#endHold();
       this.#release(request);
     });
@@ -117,11 +116,11 @@ export class SimulatedLockUser {
 
   /** Called when the token has arrived at the node, which now requests a lease. */
   onTokenArrived(): void {
-    if (this.#waiting === null || !this.#cancelsOnToken) return;
+    if (this.#pendingRequest === null || !this.#cancelsOnToken) return;
     this.#cancelsOnToken = false;
-    const request = this.#waiting;
-    const leaseMs = 3 * this.#world.options.faults.delayMeanMs;
-    this.#after(this.#random.between(0, leaseMs), () => {
+    const request = this.#pendingRequest;
+    const maxCancelDelayMs = 3 * this.#world.options.faults.delayMeanMs;
+    this.#scheduleAction(this.#random.between(0, maxCancelDelayMs), () => {
       this.#withdraw();
       this.#release(request);
     });
@@ -147,16 +146,16 @@ export class SimulatedLockUser {
 
   #request(): void {
     if (!this.#node.isUp || this.#world.isQuiet) return;
-    const { timedRequestRate, requestTimeoutMaxMs: failureTimeoutMaxMs } = this.#world.options;
+    const { timedRequestRate, requestTimeoutMaxMs } = this.#world.options;
     // A grant from a crashed process may not have ended yet.
-    if (!this.isIdle) return this.#after(ORPHAN_MAX_MS, () => this.#request());
+    if (!this.isIdle) return this.#scheduleAction(MAX_ORPHANED_HOLD_MS, () => this.#request());
     const request = this.#world.newRequest();
-    this.#waiting = request;
+    this.#pendingRequest = request;
     this.#world.observe({ event: "asked", node: this.#node.self, request });
     const mayCancel = this.#random.chance(timedRequestRate);
     this.#cancelsOnToken = mayCancel && this.#random.chance(0.3);
     if (mayCancel && !this.#cancelsOnToken) {
-      this.#after(this.#random.between(0, failureTimeoutMaxMs), () => {
+      this.#scheduleAction(this.#random.between(0, requestTimeoutMaxMs), () => {
         this.#withdraw();
         this.#release(request);
       });
@@ -165,19 +164,19 @@ export class SimulatedLockUser {
   }
 
   /** Stops the command when its lease expires, unless the lease is extended first. */
-  #guard(hold: Hold): void {
+  #enforceLease(hold: LockHold): void {
     const { time, counts } = this.#world;
-    const endsAt = this.#lastMicros(hold);
-    time.at(endsAt / 1000, () => {
+    const endsAtMicros = this.#lastLeaseMicros(hold);
+    time.at(endsAtMicros / 1000, () => {
       if (this.#hold !== hold) return;
-      if (this.#lastMicros(hold) > endsAt) return this.#guard(hold);
+      if (this.#lastLeaseMicros(hold) > endsAtMicros) return this.#enforceLease(hold);
       counts.leasesLost++;
       this.#endHold();
     });
   }
 
   /** Returns the last microsecond before the lease expires. */
-  #lastMicros({ leaseUntil }: Hold): number {
+  #lastLeaseMicros({ leaseUntil }: LockHold): number {
     return Math.floor(this.#node.clock.trueTime(leaseUntil) * 1000);
   }
 
@@ -195,10 +194,14 @@ export class SimulatedLockUser {
   }
 
   #withdraw(): void {
-    if (this.#waiting === null) return;
+    if (this.#pendingRequest === null) return;
     this.#world.counts.withdrawn++;
-    this.#world.observe({ event: "withdrawn", node: this.#node.self, request: this.#waiting });
-    this.#waiting = null;
+    this.#world.observe({
+      event: "withdrawn",
+      node: this.#node.self,
+      request: this.#pendingRequest,
+    });
+    this.#pendingRequest = null;
   }
 
   #drawHoldMs(): Millis {
@@ -207,7 +210,7 @@ export class SimulatedLockUser {
     return this.#random.between(0, maxMs);
   }
 
-  #after(delayMs: Millis, action: () => void): void {
+  #scheduleAction(delayMs: Millis, action: () => void): void {
     const actionId = ++this.#actionId;
     this.#world.time.after(delayMs, () => {
       if (actionId === this.#actionId) action();

@@ -30,13 +30,13 @@ import type { SimulatedLockUser } from "./simulated_lock_user.ts";
 export const FULL_FILE_COUNT = 4;
 
 /**
- * Every Nth datagram is encoded and decoded, which takes longer than all the rest of the
- * simulation. That is enough to detect messages that can't be decoded.
+ * Only every Nth datagram is encoded and decoded, because that takes longer than all the rest of
+ * the simulation. A sample is enough to detect messages that can't be decoded.
  */
-const ENCODED_EVERY = 16;
+const ENCODE_EVERY_NTH = 16;
 
 /** The delay from a lease request to the sleep, which is shorter than any round trip. */
-const FALL_ASLEEP_MS: Millis = 0.01;
+const SLEEP_DELAY_MS: Millis = 0.01;
 
 /** The assumed size of a datagram that isn't encoded. */
 const ASSUMED_DATAGRAM_BYTES = 60;
@@ -63,13 +63,13 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** The machines file of the next process, apart from the order of its lines. */
   nextFile = 0;
   /** The files whose nodes the process knows to be in another ring. */
-  #otherFiles = new Set<number>();
+  #otherRingFiles = new Set<number>();
   readonly users: SimulatedLockUser[] = [];
   #incarnation = 0;
   /** The sender of the latest datagram. */
-  #passedBy: ProcessId | null = null;
+  #lastSender: ProcessId | null = null;
   /** The number of datagrams sent to nodes with the same file. */
-  #sent = 0;
+  #sentCount = 0;
   /** The number of active pauses, not counting the machine's sleep. */
   #activePauses = 0;
   /** The outputs that a pause has deferred. */
@@ -80,16 +80,16 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * The total time that the clock has missed during sleeps, and the part not yet reported to the
    * process.
    */
-  #missedMs: Millis = 0;
-  #sleptMs: Millis = 0;
+  #totalSleptMs: Millis = 0;
+  #unreportedSleepMs: Millis = 0;
   /** The fault that hits after `steps` more steps; null if none is pending. */
   #pendingFault: { steps: number; readonly hit: () => void } | null = null;
 
   constructor(world: RingWorld, random: Random, self: ProcessId, next: ProcessId | null) {
     const { faults } = world.options;
     // Half of the clocks drift by the maximum.
-    const isExtreme = random.chance(0.5);
-    const drift = (isExtreme ? Math.sign(random.float() - 0.5) : random.between(-1, 1)) / 2;
+    const hasMaxDrift = random.chance(0.5);
+    const drift = (hasMaxDrift ? Math.sign(random.float() - 0.5) : random.between(-1, 1)) / 2;
     super(world, random, self, 1 + drift * faults.driftRate);
     this.#next = next;
     this.#codecs = this.#createCodecs(0, self);
@@ -156,7 +156,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           return world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch;
         },
       },
-      this.#outbox(incarnation),
+      this.#createOutbox(incarnation),
       this.random.fork(incarnation),
       this.clock.now,
     );
@@ -168,18 +168,20 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Opens the machines file, whose order or machines the user may have changed. */
   #openFile(): void {
     const { options: { otherFileRate }, files } = this.world;
-    const isOther = this.nextFile === 0 && otherFileRate > 0 && this.random.chance(otherFileRate);
-    const file = isOther ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
+    const isReordered = this.nextFile === 0 && otherFileRate > 0 &&
+      this.random.chance(otherFileRate);
+    const file = isReordered ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
     const self = files[file]!.indexOf(this.self);
     if (file !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
     if (!isSameList(file, this.#disk.file)) {
       const { lists, vote } = this.#disk;
       const isNewList = (list: readonly ProcessId[]) =>
-        list.length === files[file]!.length && list.every((one) => files[file]!.includes(one));
+        list.length === files[file]!.length &&
+        list.every((machine) => files[file]!.includes(machine));
       this.#disk.lists = afterListChange({ ...lists, vote }, this.machines, isNewList);
     }
     this.#disk.file = file;
-    this.#otherFiles = new Set();
+    this.#otherRingFiles = new Set();
     this.#codecs = this.#createCodecs(file, self);
   }
 
@@ -192,8 +194,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Kills the process now, or after `afterSteps` more steps. */
   crash(afterSteps: number): void {
     if (this.process === null || this.isAsleep) return;
-    if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, hit: () => this.#die() };
-    else this.#die();
+    if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, hit: () => this.#crashNow() };
+    else this.#crashNow();
   }
 
   /** Pauses the process now, or after `afterSteps` more steps. */
@@ -221,31 +223,31 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   /**
-   * Suspends the machine for `spanMs`, which stops its clock.
+   * Suspends the machine for `durationMs`, which stops its clock.
    *
    * @param afterLeaseRequest Whether to wait for a lease request first, so that the answers arrive
    * during the sleep.
    */
-  sleep(spanMs: Millis, afterLeaseRequest: boolean): void {
-    this.#pendingSleepMs = afterLeaseRequest ? spanMs : null;
+  sleep(durationMs: Millis, afterLeaseRequest: boolean): void {
+    this.#pendingSleepMs = afterLeaseRequest ? durationMs : null;
     if (afterLeaseRequest) return;
     this.world.counts.slept++;
     this.clock.stop();
     super.pause();
-    this.world.time.after(spanMs, () => this.wake());
+    this.world.time.after(durationMs, () => this.wake());
   }
 
   /** Called when the process has requested a lease, to extend a grant or to start one. */
   #onLeaseRequested(isInUse: boolean): void {
-    const spanMs = this.#pendingSleepMs;
-    if (spanMs === null) return;
-    // Extensions are far more frequent, but only a request for a new grant can lead to a stale
-    // grant.
+    const durationMs = this.#pendingSleepMs;
+    if (durationMs === null) return;
+    // Skip most extensions: they are far more frequent, but only a request for a new grant can lead
+    // to a stale grant.
     if (isInUse && this.random.chance(0.9)) return;
     this.#pendingSleepMs = null;
     // Let the turn finish, and the clock advance a little.
-    this.world.time.after(FALL_ASLEEP_MS, () => {
-      if (this.isUp && !this.isAsleep && !this.world.isHealed) this.sleep(spanMs, false);
+    this.world.time.after(SLEEP_DELAY_MS, () => {
+      if (this.isUp && !this.isAsleep && !this.world.isHealed) this.sleep(durationMs, false);
     });
   }
 
@@ -253,8 +255,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   wake(): void {
     if (!this.isAsleep) return;
     const missedMs = this.clock.resume();
-    this.#missedMs += missedMs;
-    this.#sleptMs += missedMs;
+    this.#totalSleptMs += missedMs;
+    this.#unreportedSleepMs += missedMs;
     for (const user of this.users) user.slept(missedMs);
     super.resume();
   }
@@ -275,8 +277,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       step();
     }
     // The real host compares its clocks before each turn.
-    const sleptMs = this.#sleptMs;
-    this.#sleptMs = 0;
+    const sleptMs = this.#unreportedSleepMs;
+    this.#unreportedSleepMs = 0;
     if (sleptMs > 0) this.handleInput((ring, now) => ring.slept(sleptMs, now));
     super.catchUp();
   }
@@ -294,7 +296,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       if (decoded === "malformed") this.world.defect("a datagram is malformed");
       else if (decoded === "other ring") this.#fetchList(from, packet as Uint8Array);
       else {
-        this.#passedBy = from.self;
+        this.#lastSender = from.self;
         ring.receive(decoded.from, decoded.message, now);
       }
     });
@@ -303,11 +305,11 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Reports to the protocol, after a delay, that a node has a different machine list. */
   #reportOtherRing(sender: ProcessId, file: number): void {
     const { time, files, listMaxMs } = this.world;
-    const known = this.#otherFiles;
-    if (known.has(file)) return;
-    known.add(file);
+    const otherRingFiles = this.#otherRingFiles;
+    if (otherRingFiles.has(file)) return;
+    otherRingFiles.add(file);
     time.after(this.random.between(0, listMaxMs), () => {
-      if (known !== this.#otherFiles) return; // The process has exited.
+      if (otherRingFiles !== this.#otherRingFiles) return; // The process has exited.
       this.handleInput((ring, now) => ring.sawOtherList(sender, files[file]!, now));
     });
   }
@@ -352,7 +354,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   // --- output
 
-  #outbox(incarnation: number): TokenRingOutbox {
+  #createOutbox(incarnation: number): TokenRingOutbox {
     const step = (action: () => void) => {
       if (!this.isInTurn && this.process !== null) {
         this.world.defect("the protocol produced output outside a turn");
@@ -387,18 +389,22 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
           world.counts.hops++;
           world.observe({ event: "arrived", node: self, epoch, sequence });
           for (const user of this.users) user.onTokenArrived();
-          world.onTrigger("arrival", self, this.#passedBy);
+          world.onTrigger("arrival", self, this.#lastSender);
         }),
       viewChanged: () => {}, // Checked at the end of the run.
       quorum: () => {}, // The simulator doesn't need this.
       busy: () => {}, // The simulator doesn't need this.
       granted: (request, fence, until) => {
-        const before = this.#missedMs;
-        step(() => findUser(request)?.granted(request, fence, until - (this.#missedMs - before)));
+        const sleptBeforeMs = this.#totalSleptMs;
+        step(() =>
+          findUser(request)?.granted(request, fence, until - (this.#totalSleptMs - sleptBeforeMs))
+        );
       },
       extended: (request, until) => {
-        const before = this.#missedMs;
-        step(() => findUser(request)?.extended(request, until - (this.#missedMs - before)));
+        const sleptBeforeMs = this.#totalSleptMs;
+        step(() =>
+          findUser(request)?.extended(request, until - (this.#totalSleptMs - sleptBeforeMs))
+        );
       },
       lost: (request) => step(() => findUser(request)?.lost(request)),
       left: () => step(() => this.#onLeft()),
@@ -420,8 +426,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * the codec.
    */
   #toPacket(to: ProcessId, message: RingMessage): RingPacket {
-    const mayDiffer = this.world.options.otherFileRate > 0;
-    if (mayDiffer || ++this.#sent % ENCODED_EVERY === 0) {
+    const mayOrdersDiffer = this.world.options.otherFileRate > 0;
+    if (mayOrdersDiffer || ++this.#sentCount % ENCODE_EVERY_NTH === 0) {
       return this.#codecs.codecFor(to).encode(message);
     }
     return { from: this.machines.indexOf(this.self), message, file: this.#disk.file };
@@ -441,7 +447,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     else if (isAlive()) action();
   }
 
-  #die(): void {
+  #crashNow(): void {
     if (this.process === null) return;
     if (this.isOwner) this.world.tokenLost(this.self, null);
     this.removeProcess("crash");
@@ -458,7 +464,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
   protected override removeProcess(cause: "crash" | "leave"): void {
     super.removeProcess(cause);
-    this.#sleptMs = 0;
+    this.#unreportedSleepMs = 0;
     this.#activePauses = 0;
     this.#pendingFault = null;
     this.#deferredOutputs = [];
@@ -466,6 +472,6 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 }
 
 /** Returns whether two files list the same machines. */
-function isSameList(one: number, other: number): boolean {
-  return one === other || (one < FULL_FILE_COUNT && other < FULL_FILE_COUNT);
+function isSameList(fileA: number, fileB: number): boolean {
+  return fileA === fileB || (fileA < FULL_FILE_COUNT && fileB < FULL_FILE_COUNT);
 }

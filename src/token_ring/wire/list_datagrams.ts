@@ -51,9 +51,8 @@ export interface RingListPart {
 
 /** Small enough, even when encrypted, for any path that carries the ring's other datagrams. */
 const MAX_PART_BYTES = 1184;
-/** The encoding overhead of a part, and of each machine. */
-const PART_BYTES = 64;
-const MACHINE_BYTES = 5;
+const PART_OVERHEAD_BYTES = 64;
+const MACHINE_OVERHEAD_BYTES = 5;
 
 const hostAndPort: Codec<Address> = {
   write: formatAddress,
@@ -63,7 +62,7 @@ const hostAndPort: Codec<Address> = {
     return address;
   },
 };
-const row = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
+const machineTuple = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
 const nodeIndex = integer(0, MAX_NODES - 1);
 const part = new Tuple<Omit<RingListPart, "ageMs">>({
   group: integer(0, Number.MAX_SAFE_INTEGER),
@@ -72,7 +71,7 @@ const part = new Tuple<Omit<RingListPart, "ageMs">>({
   isQuestion: boolean,
   size: integer(1, MAX_NODES),
   first: nodeIndex,
-  machines: table(row, MAX_NODES),
+  machines: table(machineTuple, MAX_NODES),
 });
 const age = number(0, Number.MAX_SAFE_INTEGER);
 /** Format version and kind. */
@@ -108,10 +107,11 @@ export function splitList(
   let bytesLeft = 0;
   for (const [first, machine] of machines.entries()) {
     const { name, address } = machine;
-    const bytes = new TextEncoder().encode(name + formatAddress(address)).length + MACHINE_BYTES;
+    const bytes = new TextEncoder().encode(name + formatAddress(address)).length +
+      MACHINE_OVERHEAD_BYTES;
     if (bytes > bytesLeft) {
       parts.push({ first, machines: [] });
-      bytesLeft = MAX_PART_BYTES - PART_BYTES;
+      bytesLeft = MAX_PART_BYTES - PART_OVERHEAD_BYTES;
     }
     parts.at(-1)!.machines.push(machine);
     bytesLeft -= bytes;

@@ -16,27 +16,27 @@ import {
 /** One codec for each known order of the machines. */
 export class RingCodecs {
   readonly #options: RingDatagramOptions;
-  readonly #own: RingDatagrams;
+  readonly #ownCodec: RingDatagrams;
   /** The node's own codec, followed by the others, most recently learned first. */
-  #known: readonly RingDatagrams[];
+  #codecs: readonly RingDatagrams[];
   /** The codec that each peer used last. */
-  readonly #lastUsed: RingDatagrams[];
+  readonly #codecByNode: RingDatagrams[];
 
   constructor(options: RingDatagramOptions) {
     this.#options = options;
-    this.#own = new RingDatagrams(options);
-    this.#known = [this.#own];
-    this.#lastUsed = Array.from({ length: options.size }, () => this.#own);
+    this.#ownCodec = new RingDatagrams(options);
+    this.#codecs = [this.#ownCodec];
+    this.#codecByNode = Array.from({ length: options.size }, () => this.#ownCodec);
   }
 
   /** Returns whether datagrams that use this list can be decoded. */
   knows(group: number): boolean {
-    return this.#known.some((datagrams) => datagrams.group === group);
+    return this.#codecs.some((codec) => codec.group === group);
   }
 
   /** Returns the codec for sending to a node. */
   codecFor(node: ProcessId): RingDatagrams {
-    return this.#lastUsed[node]!;
+    return this.#codecByNode[node]!;
   }
 
   /**
@@ -45,19 +45,22 @@ export class RingCodecs {
    * @param numbers Each node's number in that list.
    */
   learn(group: number, numbers: readonly ProcessId[], node: ProcessId): void {
-    const datagrams = new RingDatagrams({ ...this.#options, group, numbers });
+    const codec = new RingDatagrams({ ...this.#options, group, numbers });
     // No more lists than nodes can be in use at a time.
-    this.#known = [this.#own, datagrams, ...this.#known.slice(1)].slice(0, this.#options.size + 1);
-    if (node !== this.#options.self) this.#lastUsed[node] = datagrams;
+    this.#codecs = [this.#ownCodec, codec, ...this.#codecs.slice(1)].slice(
+      0,
+      this.#options.size + 1,
+    );
+    if (node !== this.#options.self) this.#codecByNode[node] = codec;
   }
 
   /** Decodes a datagram. Returns "other ring" if its list is unknown. */
   decode(bytes: Uint8Array): RingDecodeResult {
-    for (const datagrams of this.#known) {
-      const reading = datagrams.decode(bytes);
-      if (reading === "other ring") continue;
-      if (reading !== "malformed") this.#lastUsed[reading.from] = datagrams;
-      return reading;
+    for (const codec of this.#codecs) {
+      const result = codec.decode(bytes);
+      if (result === "other ring") continue;
+      if (result !== "malformed") this.#codecByNode[result.from] = codec;
+      return result;
     }
     return "other ring";
   }

@@ -1,10 +1,10 @@
 /**
  * The TCP messages of a token ring node. Its clients are processes on the same machine, and its
- * predecessor in the ring.
+ * predecessor in the ring. The field names and `type` values are part of the wire format.
  *
  * A lock request lasts as long as its connection, so a dead client leaves nothing behind. Fields
- * and messages that `b6ae84b` doesn't support are optional, and only sent to peers that advertise
- * support.
+ * and messages that the first release (`b6ae84b`) doesn't support are optional, and only sent to
+ * peers that advertise support.
  *
  * ```ts
  * import { decodeRingRequest } from "./ring_control_messages.ts";
@@ -69,7 +69,7 @@ export interface RingCommandRequest extends RequestTarget {
 }
 
 /**
- * Asks the node to exit so that another process can take over. Only supported by a node whose
+ * Asks the node to exit so that another process can take its place. Only supported by a node whose
  * status has `isTemporary`.
  */
 export interface RingTakeoverRequest extends RequestTarget {
@@ -109,7 +109,7 @@ export interface RingNodeStatus {
   /** The lock's holder and its fencing number; null if no holder is known. */
   readonly holder: string | null;
   readonly fence: number | null;
-  /** Whether a majority answers; null if unknown. */
+  /** Whether a majority answers (null if unknown). `reached` of the `machines` answer. */
   readonly hasQuorum: boolean | null;
   readonly reached: number;
   readonly machines: number;
@@ -117,13 +117,16 @@ export interface RingNodeStatus {
   readonly waiting: number;
   /** The number of malformed datagrams. */
   readonly malformed: number;
-  /** Whether the node belongs to a `lock -- COMMAND`, and so makes way for a permanent node. */
+  /**
+   * Whether the node belongs to a `lock -- COMMAND`, and so hands its address over to a permanent
+   * node.
+   */
   readonly isTemporary?: boolean | undefined;
   /** Whether the node supports `command`. */
   readonly takesCommands?: boolean | undefined;
   /** Why the node takes no part in the ring yet, after a change of the machines file. */
   readonly waitsFor?: string | undefined;
-  /** Counts of what the authenticator has rejected. */
+  /** Counts of the traffic that the authenticator has rejected. */
   readonly refused?: Refusals | undefined;
 }
 
@@ -170,21 +173,21 @@ export type RingReply =
   /** The request is refused. */
   | { readonly type: "error"; readonly reason: string };
 
-const MAX = Number.MAX_SAFE_INTEGER;
-const group = integer(0, MAX);
+const MAX_SAFE = Number.MAX_SAFE_INTEGER;
+const group = integer(0, MAX_SAFE);
 /** Up to 64 characters of up to two UTF-16 code units each. */
 const name = text(1, 128);
 const reason = text(0, 1000);
-const clock: Check<Millis> = number(-MAX, MAX);
-const fence = integer(0, MAX);
-const count = integer(0, MAX);
+const clock: Check<Millis> = number(-MAX_SAFE, MAX_SAFE);
+const fence = integer(0, MAX_SAFE);
+const count = integer(0, MAX_SAFE);
 const machines = integer(0, MAX_NODES);
-const addressed: Shape<RequestTarget> = {
+const targetFields: Shape<RequestTarget> = {
   group,
   node: name,
   terms: optional(record<RingConfig>({
     machines: array(record<RingMachine>({ name, address }), MAX_NODES),
-    leaseMs: number(0, MAX),
+    leaseMs: number(0, MAX_SAFE),
   })),
 };
 
@@ -194,13 +197,13 @@ const addressed: Shape<RequestTarget> = {
  * @throws {TypeError} naming the invalid field.
  */
 export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingRequest>({
-  lock: { ...addressed, sentAt: clock },
+  lock: { ...targetFields, sentAt: clock },
   alive: { sentAt: clock },
   unlock: {},
-  status: addressed,
-  tokens: { ...addressed, from: name },
-  place: addressed,
-  command: { ...addressed, command: oneOf(RING_COMMANDS) },
+  status: targetFields,
+  tokens: { ...targetFields, from: name },
+  place: targetFields,
+  command: { ...targetFields, command: oneOf(RING_COMMANDS) },
 });
 
 /**

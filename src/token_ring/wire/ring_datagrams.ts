@@ -47,7 +47,6 @@ import {
   type TokenMessage,
   type TokenVersion,
 } from "../protocol/messages.ts";
-import { Renumbering } from "./renumbering.ts";
 import { type RingDatagram, RingTemplates } from "./ring_templates.ts";
 
 /** The kinds of ring datagrams. They don't overlap with those of frames and chats. */
@@ -86,7 +85,7 @@ export interface RingDatagramOptions {
   /** Each node's number in the list used on the wire, if that has a different order. */
   readonly numbers?: readonly ProcessId[];
   /**
-   * Whether the ring is closed, in which case promises name their candidate.
+   * Whether the ring has a secret, in which case promises name their candidate.
    *
    * @default {false}
    */
@@ -100,10 +99,10 @@ export class RingDatagrams {
   /** Identifies the machine list whose numbers are used on the wire. */
   readonly group: number;
   readonly #self: ProcessId;
-  /** Translate from local numbers to wire numbers and back; null if they are the same. */
-  readonly #outward: Renumbering | null;
-  readonly #inward: Renumbering | null;
-  readonly #node: Check<ProcessId>;
+  /** Null if local numbers and wire numbers are the same. */
+  readonly #toWireNumbers: Renumbering | null;
+  readonly #toLocalNumbers: Renumbering | null;
+  readonly #checkNode: Check<ProcessId>;
   readonly #bodies: MessageTuples<RingMessage>;
   readonly #scratch = new Uint8Array(MAX_TOKEN_BYTES);
   readonly #templates = new RingTemplates((message) => this.#write(message));
@@ -113,12 +112,12 @@ export class RingDatagrams {
     if (size > MAX_NODES) throw new RangeError(`A ring has at most ${MAX_NODES} machines`);
     this.group = group;
     this.#self = numbers?.[self] ?? self;
-    this.#outward = numbers === undefined ? null : new Renumbering(numbers);
-    this.#inward = numbers === undefined
+    this.#toWireNumbers = numbers === undefined ? null : new Renumbering(numbers);
+    this.#toLocalNumbers = numbers === undefined
       ? null
       : new Renumbering(numbers.map((_, node) => numbers.indexOf(node)));
-    this.#node = integer(0, size - 1);
-    this.#bodies = messageLayouts(this.#node, size, isSealed);
+    this.#checkNode = integer(0, size - 1);
+    this.#bodies = messageLayouts(this.#checkNode, size, isSealed);
   }
 
   /** Encodes a message into a new buffer. */
@@ -126,22 +125,22 @@ export class RingDatagrams {
     if (message.type === "token") {
       return this.#scratch.slice(0, this.writeToken(message, this.#scratch, 0));
     }
-    return this.#write(this.#outward?.message(message) ?? message);
+    return this.#write(this.#toWireNumbers?.message(message) ?? message);
   }
 
   /**
-   * Writes a token to `target` at `at`, and returns the offset after it. There must be room for
+   * Writes a token to `target` at `offset`, and returns the offset after it. There must be room for
    * {@linkcode MAX_TOKEN_BYTES}.
    */
-  writeToken(message: TokenMessage, target: Uint8Array, at: number): number {
-    const renumbered = this.#outward?.message(message) as TokenMessage | undefined;
-    return this.#templates.writeToken(renumbered ?? message, this.#self, target, at);
+  writeToken(message: TokenMessage, target: Uint8Array, offset: number): number {
+    const renumbered = this.#toWireNumbers?.message(message) as TokenMessage | undefined;
+    return this.#templates.writeToken(renumbered ?? message, this.#self, target, offset);
   }
 
   /** Decodes a datagram, and validates all of it before returning anything. */
   decode(bytes: Uint8Array): RingDecodeResult {
-    const known = this.#templates.read(bytes);
-    if (known !== null) return this.#toLocal(known);
+    const templateMatch = this.#templates.read(bytes);
+    if (templateMatch !== null) return this.#toLocal(templateMatch);
     try {
       const result = this.#read(decodeValue(bytes));
       if (typeof result === "string") return result;
@@ -155,14 +154,17 @@ export class RingDatagrams {
 
   /** Translates a decoded datagram to local node numbers. */
   #toLocal(result: RingDatagram): RingDatagram {
-    if (this.#inward === null) return result;
+    if (this.#toLocalNumbers === null) return result;
     const { from, message } = result;
-    return { from: this.#inward.node(from), message: this.#inward.message(message) };
+    return {
+      from: this.#toLocalNumbers.node(from),
+      message: this.#toLocalNumbers.message(message),
+    };
   }
 
   #write(message: RingMessage): Uint8Array {
     const header = [DATAGRAM_VERSION, RingDatagramKind[message.type], this.group, this.#self];
-    // The library reuses its buffer, but the caller keeps the datagram.
+    // Copy the bytes, because the encoder reuses its buffer.
     return encodeValue(this.#bodies.write(message, header)).slice();
   }
 
@@ -173,7 +175,7 @@ export class RingDatagrams {
       this.#bodies.fits(kind, value.length - HEADER_ELEMENTS);
     if (!isKnown) return "malformed";
     if (count(ring, "group") !== this.group) return "other ring";
-    if (this.#node(from, "from") === this.#self) return "malformed";
+    if (this.#checkNode(from, "from") === this.#self) return "malformed";
     return { from, message: this.#bodies.read(kind, value, HEADER_ELEMENTS) };
   }
 }
@@ -209,10 +211,10 @@ function messageLayouts(
   const members: Codec<readonly RingMember[]> = {
     write: rows.write,
     read(value, field) {
-      const all = rows.read(value, field);
-      if (all.length === 0) throw invalidField(field, "somebody");
-      rejectDuplicates(all.map((member) => member.node), field);
-      return all;
+      const decodedMembers = rows.read(value, field);
+      if (decodedMembers.length === 0) throw invalidField(field, "a non-empty list");
+      rejectDuplicates(decodedMembers.map((member) => member.node), field);
+      return decodedMembers;
     },
   };
   const waiting: Check<readonly ProcessId[]> = (value, field) =>
@@ -259,5 +261,71 @@ function messageLayouts(
 /** Returns the nodes, or throws if there are duplicates. */
 function rejectDuplicates(nodes: readonly ProcessId[], field: string): readonly ProcessId[] {
   if (new Set(nodes).size === nodes.length) return nodes;
-  throw invalidField(field, "different nodes");
+  throw invalidField(field, "distinct nodes");
+}
+
+/** Translates a message's node numbers for a list that has the same machines in another order. */
+class Renumbering {
+  readonly #numbers: readonly ProcessId[];
+  /** Caches the last view, since most tokens carry the same one. */
+  #cachedView: RingView | null = null;
+  #cachedResult: RingView | null = null;
+
+  /** @param numbers Each node's number in the target list. */
+  constructor(numbers: readonly ProcessId[]) {
+    this.#numbers = numbers;
+  }
+
+  node(renumberNode: ProcessId): ProcessId {
+    return this.#numbers[renumberNode]!;
+  }
+
+  /** Returns the message with the target list's numbers. */
+  message(renumberMessage: RingMessage): RingMessage {
+    switch (renumberMessage.type) {
+      case "token": {
+        const { token } = renumberMessage;
+        const waiting = token.waiting.map((renumberNode) => this.node(renumberNode));
+        return {
+          ...renumberMessage,
+          token: { ...token, waiting, view: this.#renumberView(token.view) },
+        };
+      }
+      case "renew":
+        return { ...renumberMessage, view: this.#renumberView(renumberMessage.view) };
+      case "hello":
+      case "want":
+        return { ...renumberMessage, next: this.#renumberNext(renumberMessage.next) };
+      case "promise": {
+        const { candidate, next } = renumberMessage;
+        const renumberedCandidate = candidate === undefined
+          ? {}
+          : { candidate: this.node(candidate) };
+        return { ...renumberMessage, ...renumberedCandidate, next: this.#renumberNext(next) };
+      }
+      case "ack":
+      case "leave":
+      case "support":
+      case "propose":
+      case "refuse":
+      case "query":
+      case "report":
+        return renumberMessage;
+    }
+  }
+
+  #renumberNext(next: ProcessId | null): ProcessId | null {
+    return next === null ? null : this.node(next);
+  }
+
+  #renumberView(view: RingView): RingView {
+    if (this.#cachedView === view) return this.#cachedResult!;
+    const members = view.members.map(({ node: renumberNode, incarnation, next }) => ({
+      node: this.node(renumberNode),
+      incarnation,
+      next: this.#renumberNext(next),
+    }));
+    this.#cachedView = view;
+    return this.#cachedResult = { number: view.number, members };
+  }
 }

@@ -24,13 +24,13 @@ export interface RingDatagram {
 }
 
 /** The fields that vary between tokens: epoch, sequence and grants. */
-const TOKEN_NUMBERS = 3;
+const VARYING_FIELD_COUNT = 3;
 
 /** The fast path handles 32-bit numbers and leaves larger ones to the library. */
 const MAX_NUMBER_BYTES = 5;
 const MAX_NUMBER = 0xffff_ffff;
 
-/** Elements before `to` in a token: format, kind, ring and sender. */
+/** Elements before the receiver's incarnation in a token: format, kind, ring and sender. */
 const HEADER_ELEMENTS = 4;
 
 /** The constant bytes around a token's numbers. */
@@ -38,7 +38,7 @@ interface TokenTemplate {
   readonly from: ProcessId;
   readonly to: number;
   readonly view: RingView;
-  /** Up to and including `to`. */
+  /** Up to and including the receiver's incarnation. */
   readonly head: Uint8Array;
   /** From `waiting`, which is empty, to the end. */
   readonly tail: Uint8Array;
@@ -46,51 +46,51 @@ interface TokenTemplate {
 
 /** Templates of the tokens that a node sends and receives. */
 export class RingTemplates {
-  readonly #write: (message: TokenMessage) => Uint8Array;
+  readonly #encodeFully: (message: TokenMessage) => Uint8Array;
   readonly #reader = new MsgpackReader();
-  #written: TokenTemplate | null = null;
-  #read: TokenTemplate | null = null;
+  #writeTemplate: TokenTemplate | null = null;
+  #readTemplate: TokenTemplate | null = null;
 
   /** @param write Encodes a whole datagram when no template applies. */
   constructor(write: (message: TokenMessage) => Uint8Array) {
-    this.#write = write;
+    this.#encodeFully = write;
   }
 
-  /** Writes a token to `target` at `at`, and returns the offset after it. */
-  writeToken(message: TokenMessage, self: ProcessId, target: Uint8Array, at: number): number {
+  /** Writes a token to `target` at `offset`, and returns the offset after it. */
+  writeToken(message: TokenMessage, self: ProcessId, target: Uint8Array, offset: number): number {
     const { to, token } = message;
     const { epoch, sequence, grants, view } = token;
-    const template = this.#written;
+    const template = this.#writeTemplate;
     if (
       template === null || template.view !== view || template.to !== to ||
       token.waiting.length > 0 || sequence > MAX_NUMBER
     ) {
-      const bytes = this.#write(message);
+      const bytes = this.#encodeFully(message);
       if (token.waiting.length === 0 && sequence <= MAX_NUMBER) {
-        this.#written = tokenTemplate(bytes, self, message);
+        this.#writeTemplate = createTokenTemplate(bytes, self, message);
       }
-      target.set(bytes, at);
-      return at + bytes.length;
+      target.set(bytes, offset);
+      return offset + bytes.length;
     }
     const { head, tail } = template;
-    target.set(head, at);
-    at = writeNumber(target, at + head.length, epoch);
-    at = writeNumber(target, at, sequence);
-    at = writeNumber(target, at, grants);
-    target.set(tail, at);
-    return at + tail.length;
+    target.set(head, offset);
+    offset = writeNumber(target, offset + head.length, epoch);
+    offset = writeNumber(target, offset, sequence);
+    offset = writeNumber(target, offset, grants);
+    target.set(tail, offset);
+    return offset + tail.length;
   }
 
   /** Keeps a validated datagram as the template for reading. */
   learn(bytes: Uint8Array, { from, message }: RingDatagram): void {
     if (message.type === "token" && message.token.waiting.length === 0) {
-      this.#read = tokenTemplate(bytes, from, message);
+      this.#readTemplate = createTokenTemplate(bytes, from, message);
     }
   }
 
   /** Reads a token that differs from the template only in its numbers, or returns null. */
   read(bytes: Uint8Array): RingDatagram | null {
-    const template = this.#read;
+    const template = this.#readTemplate;
     if (template === null || !startsWith(bytes, template.head, 0)) return null;
     const { head, tail, from, to, view } = template;
     const end = bytes.length - tail.length;
@@ -106,7 +106,7 @@ export class RingTemplates {
   }
 }
 
-function tokenTemplate(
+function createTokenTemplate(
   bytes: Uint8Array,
   from: ProcessId,
   { to, token }: TokenMessage,
@@ -114,14 +114,14 @@ function tokenTemplate(
   const reader = new MsgpackReader().begin(bytes, 1, bytes.length);
   for (let i = 0; i <= HEADER_ELEMENTS; i++) reader.count();
   const head = bytes.slice(0, reader.position);
-  for (let i = 0; i < TOKEN_NUMBERS; i++) reader.count();
+  for (let i = 0; i < VARYING_FIELD_COUNT; i++) reader.count();
   if (!reader.isOk) return null;
   return { from, to, view: token.view, head, tail: bytes.slice(reader.position) };
 }
 
-function startsWith(bytes: Uint8Array, part: Uint8Array, at: number): boolean {
-  if (at < 0 || at + part.length > bytes.length) return false;
-  for (let i = 0; i < part.length; i++) if (bytes[at + i] !== part[i]) return false;
+function startsWith(bytes: Uint8Array, part: Uint8Array, offset: number): boolean {
+  if (offset < 0 || offset + part.length > bytes.length) return false;
+  for (let i = 0; i < part.length; i++) if (bytes[offset + i] !== part[i]) return false;
   return true;
 }
 
@@ -130,13 +130,13 @@ function numberBytes(value: number): number {
 }
 
 /** Returns the offset after the number. */
-function writeNumber(bytes: Uint8Array, at: number, value: number): number {
+function writeNumber(bytes: Uint8Array, offset: number, value: number): number {
   const length = numberBytes(value);
   if (length === 1) {
-    bytes[at] = value;
-    return at + 1;
+    bytes[offset] = value;
+    return offset + 1;
   }
-  bytes[at] = length === 2 ? 0xcc : length === 3 ? 0xcd : 0xce;
-  for (let i = length - 1, rest = value; i > 0; i--, rest >>>= 8) bytes[at + i] = rest;
-  return at + length;
+  bytes[offset] = length === 2 ? 0xcc : length === 3 ? 0xcd : 0xce;
+  for (let i = length - 1, rest = value; i > 0; i--, rest >>>= 8) bytes[offset + i] = rest;
+  return offset + length;
 }

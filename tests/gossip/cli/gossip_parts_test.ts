@@ -8,7 +8,7 @@ import { assertCanAdd } from "../../../src/gossip/cli/gossip_machines.ts";
 import { GossipOutput } from "../../../src/gossip/cli/gossip_output.ts";
 import { type GossipPort, GossipSession } from "../../../src/gossip/cli/gossip_session.ts";
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
-import { watchMachines } from "../../../src/gossip/cli/machines_watcher.ts";
+import { watchMachines } from "../../../src/gossip/cli/run_gossip.ts";
 import { loadWords } from "../../../src/gossip/cli/word_list.ts";
 import type { GossipReport, Rumor } from "../../../src/gossip/host/gossip_host.ts";
 import { SYSTEM_CLOCK } from "../../../src/net/emulation/link_clock.ts";

@@ -18,24 +18,24 @@ export const LANES_MAX = 60;
 /**
  * Returns everything that the timeline draws.
  *
- * @param selected The index of the selected rumor, or null.
+ * @param selectedIndex The index of the selected rumor, or null.
  */
-export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): LaneItems {
+export function swarmLanes(swarm: GossipSwarmReport, selectedIndex: number | null): LaneItems {
   const { nodes, faults, durationMs, incarnations, healedAt, settledAt } = swarm;
   const links = linkFaults(faults, nodes, durationMs);
-  const laneOf = (node: number) => node + links.lanes.length;
+  const toLane = (node: number) => node + links.lanes.length;
   const isVisible = (node: number | null) => node === null || node < LANES_MAX;
   const violations = swarmViolations(swarm);
   const visibleFaults = faults.filter(({ process }) => isVisible(process));
   return {
     lanes: [...links.lanes, ...nodes.slice(0, LANES_MAX)],
     bars: [
-      ...processFaults(visibleFaults, nodes, laneOf, durationMs),
+      ...processFaults(visibleFaults, nodes, toLane, durationMs),
       ...links.bars,
       ...incarnations.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
         bar({
           kind: "up",
-          lane: laneOf(node),
+          lane: toLane(node),
           from,
           to,
           top: 0.28,
@@ -46,9 +46,9 @@ export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): L
         })
       ),
     ],
-    marks: [...rumorMarks(swarm, selected), ...violationMarks(violations, (node) => node)]
+    marks: [...rumorMarks(swarm, selectedIndex), ...violationMarks(violations, (node) => node)]
       .filter(({ lane }) => isVisible(lane))
-      .map((mark) => ({ ...mark, lane: laneOf(mark.lane) })),
+      .map((mark) => ({ ...mark, lane: toLane(mark.lane) })),
     lines: [],
     rules: [
       ...phaseRules(healedAt, settledAt),
@@ -72,9 +72,12 @@ export function swarmViolations({ run, rumors }: GossipSwarmReport): LocatedViol
 /**
  * Marks where rumors start and where the selected one is heard. `lane` is still a node number here.
  */
-function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | null): LaneMark[] {
-  const rumor = selected === null ? undefined : rumors[selected];
-  const started = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
+function rumorMarks(
+  { nodes, rumors }: GossipSwarmReport,
+  selectedIndex: number | null,
+): LaneMark[] {
+  const rumor = selectedIndex === null ? undefined : rumors[selectedIndex];
+  const startMarks = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
     ({ node, seq, startedAt }): LaneMark => ({
       lane: node,
       at: startedAt,
@@ -85,7 +88,7 @@ function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | nul
       tip: `${nodes[node]} started its rumor ${seq}\n${formatAt(startedAt)}`,
     }),
   );
-  const heard = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({
+  const deliveryMarks = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({
     lane: node,
     at,
     y: 0.5,
@@ -94,5 +97,5 @@ function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | nul
     color: "var(--fg)",
     tip: `${nodes[node]} heard it\n${formatAt(at)}`,
   }));
-  return [...started, ...heard];
+  return [...startMarks, ...deliveryMarks];
 }

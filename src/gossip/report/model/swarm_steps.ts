@@ -13,9 +13,9 @@ import { swarmViolations } from "./swarm_lanes.ts";
  */
 export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): Step[] {
   const { nodes, rumors, peerUpdates } = swarm;
-  const shown = selected === null ? rumors : rumors.slice(selected, selected + 1);
+  const visibleRumors = selected === null ? rumors : rumors.slice(selected, selected + 1);
   const protocolSteps = [
-    ...shown.flatMap((rumor) => rumorSteps(rumor, nodes)),
+    ...visibleRumors.flatMap((rumor) => rumorSteps(rumor, nodes)),
     ...(selected === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
   ];
   return simulationSteps(swarm, protocolSteps, swarmViolations(swarm), nodes);
@@ -24,34 +24,37 @@ export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): S
 function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
   const { node: origin, seq, text, startedAt, hearings, halfAt, allAt } = rumor;
   const name = `${nodes[origin]}'s rumor ${seq}`;
-  const started: Step = {
+  const startStep: Step = {
     at: startedAt,
     processes: [origin],
     kind: "normal",
     text: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
   };
-  const reached = (at: number) =>
+  const milestoneSuffix = (at: number) =>
     at === allAt
       ? "; now all live nodes have"
       : at === halfAt
       ? "; now half of the live nodes have"
       : "";
-  // Skip the origin's own hearing, which coincides with the start.
-  const others = hearings.filter(([node, at]) => node !== origin || at > startedAt);
+  // Skip the delivery at the origin, which coincides with the start.
+  const remoteDeliveries = hearings.filter(([node, at]) => node !== origin || at > startedAt);
   return [
-    started,
-    ...others.map(([node, at, isSupplied]): Step => ({
+    startStep,
+    ...remoteDeliveries.map(([node, at, isSupplied]): Step => ({
       at,
       processes: [node, origin],
       kind: "routine",
       text: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${name}${
         isSupplied ? " by anti-entropy" : ""
-      } after ${formatSpan(at - startedAt)}${reached(at)}`,
+      } after ${formatSpan(at - startedAt)}${milestoneSuffix(at)}`,
     })),
   ];
 }
 
-/** Marking a node as down ranks higher than marking it as up, whether or not it is correct. */
+/**
+ * Returns the step for an update. "Down" is shown more prominently than "up", whether or not it is
+ * correct.
+ */
 function peerUpdateStep([at, node, other, isUp]: PeerUpdate, nodes: readonly string[]): Step {
   return {
     at,

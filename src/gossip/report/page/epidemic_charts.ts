@@ -17,9 +17,9 @@ import { omittedNote } from "../../../report/page/simulated/run_verdict.ts";
 import type { EpidemicRow, EpidemicTable } from "../gossip_report.ts";
 
 /** The maximum number of curves in a chart: one per colour. */
-const CURVES_MAX = 8;
+const MAX_CURVES = 8;
 /** More labels would overlap. */
-const LABELS_MAX = 5;
+const MAX_LABELS = 5;
 
 /** The quantity that one chart plots. */
 interface ChartSpec {
@@ -68,7 +68,7 @@ interface CurvePoint {
 }
 
 /** The smallest share on the logarithmic scale: one node in ten million. */
-const SHARE_MIN = 1e-7;
+const MIN_SHARE = 1e-7;
 
 function curvePoints(
   { rows }: EpidemicTable,
@@ -77,7 +77,7 @@ function curvePoints(
   return rows.flatMap((row) =>
     row.curve.heard.flatMap((_, cycle) => {
       const share = valueAt(row, cycle);
-      if (isLog && share < SHARE_MIN) return [];
+      if (isLog && share < MIN_SHARE) return [];
       const [low, high] = band?.(row, cycle) ?? [share, share];
       return [{ k: row.k, cycle, share, low, high }];
     })
@@ -86,10 +86,10 @@ function curvePoints(
 
 /** Returns a note if the curves cover only some of the trials. */
 function partialTrialsNote(rows: readonly EpidemicRow[]): string {
-  const partial = rows.find(({ curve, trials }) => curve.trials < trials);
-  return partial === undefined
+  const partialRow = rows.find(({ curve, trials }) => curve.trials < trials);
+  return partialRow === undefined
     ? ""
-    : ` Only the first ${formatCount(partial.curve.trials)} trials are shown.`;
+    : ` Only the first ${formatCount(partialRow.curve.trials)} trials are shown.`;
 }
 
 /** Returns at most `max` evenly spaced items, including the first and the last. */
@@ -102,17 +102,17 @@ function sampleEvenly<T>(items: readonly T[], max: number): T[] {
 }
 
 /** Whether the curve reaches zero, to the report's precision of six digits. */
-function leavesScale({ curve }: EpidemicRow): boolean {
-  return 1 - curve.heard.at(-1)! < SHARE_MIN;
+function dropsOffScale({ curve }: EpidemicRow): boolean {
+  return 1 - curve.heard.at(-1)! < MIN_SHARE;
 }
 
 /** Returns a note about curves that drop off the logarithmic scale. */
 function offScaleNote(rows: readonly EpidemicRow[]): string {
-  const ks = rows.filter(leavesScale).map(({ k }) => k);
-  return ks.length === 0
+  const kValues = rows.filter(dropsOffScale).map(({ k }) => k);
+  return kValues.length === 0
     ? ""
     : `, which this scale can't show. With k = ${
-      ks.join(", ")
+      kValues.join(", ")
     } (↓), all nodes heard it in the end, ` +
       "or all but 0.0001 %";
 }
@@ -133,15 +133,18 @@ function endLabels(
 ): EndLabel[] {
   const labels: EndLabel[] = [];
   for (const point of new Map(points.map((point) => [point.k, point])).values()) {
-    const mark = rows.some((row) => row.k === point.k && leavesScale(row)) ? " ↓" : "";
+    const arrow = rows.some((row) => row.k === point.k && dropsOffScale(row)) ? " ↓" : "";
     const { x, y } = toPixels(point);
-    const near = labels.findIndex((other) => {
+    const overlapIndex = labels.findIndex((other) => {
       const position = toPixels(other);
       return Math.abs(position.x - x) < LABEL_SIZE.width &&
         Math.abs(position.y - y) < LABEL_SIZE.height;
     });
-    if (near < 0) labels.push({ ...point, name: `k = ${point.k}${mark}` });
-    else labels[near] = { ...labels[near]!, name: `${labels[near]!.name}, ${point.k}${mark}` };
+    if (overlapIndex < 0) labels.push({ ...point, name: `k = ${point.k}${arrow}` });
+    else {labels[overlapIndex] = {
+        ...labels[overlapIndex]!,
+        name: `${labels[overlapIndex]!.name}, ${point.k}${arrow}`,
+      };}
   }
   return labels;
 }
@@ -150,14 +153,14 @@ const HEIGHT = 260;
 const MARGIN = { left: 64, right: 56, top: 14, bottom: 44 } as const;
 
 function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
-  const table = { ...fullTable, rows: sampleEvenly(fullTable.rows, CURVES_MAX) };
+  const table = { ...fullTable, rows: sampleEvenly(fullTable.rows, MAX_CURVES) };
   const points = curvePoints(table, spec);
   const cycles = Math.max(1, ...points.map(({ cycle }) => cycle));
-  const ks = table.rows.map(({ k }) => k);
+  const kValues = table.rows.map(({ k }) => k);
   const { isLog } = spec;
   // Leave room for a label at the lowest end.
-  const min = Math.min(0.1, ...points.map(({ share }) => share)) / 1.6;
-  const domain: [number, number] = [min, 1];
+  const minShare = Math.min(0.1, ...points.map(({ share }) => share)) / 1.6;
+  const domain: [number, number] = [minShare, 1];
   const pixelScale = (width: number) => ({ cycle, share }: CurvePoint) => ({
     x: cycle * (width - MARGIN.left - MARGIN.right) / cycles,
     y: logPosition(share, domain, HEIGHT - MARGIN.top - MARGIN.bottom),
@@ -165,7 +168,9 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
   const caption = `${spec.caption}${isLog ? offScaleNote(table.rows) : ""}`;
   const chart = createChart({
     title: spec.title,
-    description: `${table.title}: a curve for each k from ${ks[0]} to ${ks.at(-1)}; ${caption}`,
+    description: `${table.title}: a curve for each k from ${kValues[0]} to ${
+      kValues.at(-1)
+    }; ${caption}`,
     draw: (width) =>
       Plot.plot({
         width,
@@ -180,9 +185,9 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
           ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatPercent }
           : { label: null, grid: true, ticks: 5, tickFormat: formatPercent },
         marks: [
-          ...ks.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, spec)),
+          ...kValues.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, spec)),
           Plot.text(
-            isLog && ks.length <= LABELS_MAX
+            isLog && kValues.length <= MAX_LABELS
               ? endLabels(points, table.rows, pixelScale(width))
               : [],
             {
@@ -214,12 +219,12 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
       "div",
       {},
       createLegend(
-        ks.map((k, i) => ({
+        kValues.map((k, i) => ({
           icon: lineIcon(processColor(i), DASHES[i % DASHES.length]!),
           text: `k = ${k}`,
         })),
       ),
-      omittedNote(fullTable.rows.length - ks.length, "curves"),
+      omittedNote(fullTable.rows.length - kValues.length, "curves"),
       h(
         "p",
         { class: "legend muted" },
@@ -227,7 +232,7 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
       ),
     ),
     table: () =>
-      dataTable(spec.title, ["cycle", ...ks.map((k) => `k = ${k}`)], [
+      dataTable(spec.title, ["cycle", ...kValues.map((k) => `k = ${k}`)], [
         ...Array.from({ length: cycles + 1 }, (_, cycle) => [
           String(cycle),
           ...table.rows.map((row) =>

@@ -50,7 +50,7 @@ function resultsTable({ title, rows }: EpidemicTable): HTMLElement {
     header,
     rows.map((row) => [
       String(row.k),
-      ...MEASURES.flatMap(([measure, , unit]) => measurementCells(row[measure], measure, unit)),
+      ...MEASURES.flatMap(([measure, , scale]) => measurementCells(row[measure], measure, scale)),
       row.tAverage.mean.toFixed(1),
       formatCount(row.trials),
     ]),
@@ -60,28 +60,32 @@ function resultsTable({ title, rows }: EpidemicTable): HTMLElement {
 function measurementCells(
   { mean, standardError, paper }: Measurement,
   measure: "residue" | "traffic" | "tLast",
-  unit: number,
+  scale: number,
 ): string[] {
-  const digits = (value: number) =>
+  const formatValue = (value: number) =>
     measure === "tLast" ? value.toFixed(1) : formatThreeDigits(value);
   const error = standardError === null || standardError === 0
     ? ""
     : ` ±\u00a0${formatOneDigit(standardError)}`;
-  const ours = `${digits(mean)}${error}`;
-  if (paper === null) return [ours];
-  return [ours, String(paper.value), deviation(paper.deviation * unit, measure, paper.verdict)];
+  const measuredText = `${formatValue(mean)}${error}`;
+  if (paper === null) return [measuredText];
+  return [
+    measuredText,
+    String(paper.value),
+    formatDeviation(paper.deviation * scale, measure, paper.verdict),
+  ];
 }
 
-const MARKS = { within: "✓", beyond: "✗", undecided: "?" } as const;
+const VERDICT_SYMBOLS = { within: "✓", beyond: "✗", undecided: "?" } as const;
 
-function deviation(
+function formatDeviation(
   value: number,
   measure: "residue" | "traffic" | "tLast",
-  verdict: keyof typeof MARKS,
+  verdict: keyof typeof VERDICT_SYMBOLS,
 ): string {
   const text = value.toFixed(1);
-  const signed = `${Number(text) > 0 ? "+" : ""}${Number(text) === 0 ? "0.0" : text}`;
-  return `${signed}${measure === "tLast" ? "" : " %"} ${MARKS[verdict]}`;
+  const signedText = `${Number(text) > 0 ? "+" : ""}${Number(text) === 0 ? "0.0" : text}`;
+  return `${signedText}${measure === "tLast" ? "" : " %"} ${VERDICT_SYMBOLS[verdict]}`;
 }
 
 function formatThreeDigits(value: number): string {

@@ -64,14 +64,14 @@ function describeSpread(
   { hearings, startedAt, halfAt, allAt }: RumorSpread,
   nodes: readonly string[],
 ): string {
-  const byOthers = new Set(hearings.map(([node]) => node)).size - 1;
-  const half = halfAt === null
+  const otherReceiverCount = new Set(hearings.map(([node]) => node)).size - 1;
+  const halfText = halfAt === null
     ? "never by half of the live nodes"
     : `by half of the live nodes after ${formatSpan(halfAt - startedAt)}`;
-  const all = allAt === null ? "never by all" : `by all after ${formatSpan(allAt - startedAt)}`;
-  return `Heard by ${Math.max(0, byOthers)} of ${
+  const allText = allAt === null ? "never by all" : `by all after ${formatSpan(allAt - startedAt)}`;
+  return `Heard by ${Math.max(0, otherReceiverCount)} of ${
     plural(nodes.length - 1, "other node")
-  }: ${half}, ${all}.`;
+  }: ${halfText}, ${allText}.`;
 }
 
 interface SpreadPoint {
@@ -168,7 +168,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
 }
 
 function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Chart {
-  const all = rumors.filter(({ allAt }) => allAt !== null).length;
+  const fullySpreadCount = rumors.filter(({ allAt }) => allAt !== null).length;
   return durationsChart({
     title: "How fast each rumor spread",
     durationMs,
@@ -177,7 +177,7 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
     yLabel: "heard after, in milliseconds",
     description:
       `For each of ${plural(rumors.length, "rumor")}, how long it took until half of the ` +
-      `live nodes had heard it, and until all had; ${all} got that far`,
+      `live nodes had heard it, and until all had; ${fullySpreadCount} got that far`,
     durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
     legend: processLegend(["half of the live nodes had heard it", "all live nodes had heard it"]),
   });
@@ -186,13 +186,13 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
 /** Returns how long the rumor took to reach half and all of the nodes, where it did. */
 function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): Duration[] {
   const { startedAt, halfAt, allAt } = rumor;
-  const toDuration = (until: number | null, share: "half" | "all"): Duration[] =>
-    until === null ? [] : [{
+  const toDuration = (reachedAt: number | null, share: "half" | "all"): Duration[] =>
+    reachedAt === null ? [] : [{
       at: startedAt,
-      tookMs: until - startedAt,
+      tookMs: reachedAt - startedAt,
       shape: share === "half" ? 0 : 1,
       isFilled: true,
-      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(until - startedAt)}`,
+      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(reachedAt - startedAt)}`,
     }];
   return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
 }

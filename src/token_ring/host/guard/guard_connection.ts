@@ -23,7 +23,7 @@ const START_TIMEOUT_MS: Millis = 30_000;
  * nothing, and survives signals sent to that group. Bash looks for the terminal on its stderr at
  * start-up, dash at /dev/tty.
  */
-const ON_TERMINAL = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
+const TERMINAL_LAUNCHER_SCRIPT = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
   trap "" HUP INT QUIT TERM; exec 2>/dev/null; (exec "$@" 2>&3 3>&-); exit 0
 ' sh "$@"`;
 
@@ -69,30 +69,30 @@ export class GuardConnection {
    * @returns Null if the guard should have taken the terminal but couldn't.
    * @throws {Error} if the guard doesn't start.
    */
-  static async open(placement: GuardPlacement): Promise<GuardConnection | null> {
+  static async open(attachment: GuardPlacement): Promise<GuardConnection | null> {
     const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
       const path = `${folder}/${SOCKET_NAME}`;
       using listener = Deno.listen({ transport: "unix", path });
-      const child = startProcess(path, placement);
+      const child = startProcess(path, attachment);
       const connection = await accept(listener, child);
-      const guard = new GuardConnection(child, connection, placement);
+      const guard = new GuardConnection(child, connection, attachment);
       if (await guard.#handshake()) return guard;
       await guard.close();
       return null;
     } catch (error) {
-      if (placement.takesTerminal) return null; // The shell didn't find the terminal.
+      if (attachment.takesTerminal) return null; // The shell didn't find the terminal.
       throw error;
     } finally {
       await Deno.remove(folder, { recursive: true });
     }
   }
 
-  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, placement: GuardPlacement) {
+  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, attachment: GuardPlacement) {
     this.#process = child;
     this.#channel = new GuardChannel(connection);
     this.#messages = this.#channel.messages();
-    this.hasTerminal = placement.takesTerminal;
+    this.hasTerminal = attachment.takesTerminal;
   }
 
   /** Resolves when the connection has closed. */
@@ -135,13 +135,13 @@ export class GuardConnection {
 
   /** Reads the guard's `ready` message. Returns whether the guard leads its own process group. */
   async #handshake(): Promise<boolean> {
-    const first = await this.#messages.next();
-    if (first.done) throw new Error("The command's guard exited immediately");
-    const { group, clock } = first.value as ReadyMessage;
+    const firstMessage = await this.#messages.next();
+    if (firstMessage.done) throw new Error("The command's guard exited immediately");
+    const { group: processGroup, clock } = firstMessage.value as ReadyMessage;
     this.#updateClockOffset(clock);
-    this.group = group ?? 0;
+    this.group = processGroup ?? 0;
     this.#disconnected = this.#listen();
-    return group !== null;
+    return processGroup !== null;
   }
 
   async #listen(): Promise<void> {
@@ -170,7 +170,10 @@ export class GuardConnection {
     }
   }
 
-  /** The reading is stale, so it gives a lower bound on the offset. */
+  /**
+   * Updates the offset from a reading of the guard's clock. The reading is stale, so it gives a
+   * lower bound.
+   */
   #updateClockOffset(clock: Millis): void {
     this.clockOffset = Math.max(this.clockOffset, clock - performance.now());
     for (const resolve of this.#clockWaiters.splice(0)) resolve();
@@ -179,10 +182,10 @@ export class GuardConnection {
 
 function startProcess(socket: string, { takesTerminal, stdin }: GuardPlacement): Deno.ChildProcess {
   const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
-  const placement = takesTerminal
-    ? { wrapper: ["/bin/sh", "-c", ON_TERMINAL, "sh"] }
+  const attachment = takesTerminal
+    ? { wrapper: ["/bin/sh", "-c", TERMINAL_LAUNCHER_SCRIPT, "sh"] }
     : { detached: true };
-  return spawnSelf(guardArgs(socket), { ...streams, ...placement });
+  return spawnSelf(guardArgs(socket), { ...streams, ...attachment });
 }
 
 async function accept(listener: Deno.UnixListener, child: Deno.ChildProcess): Promise<Deno.Conn> {
@@ -191,13 +194,13 @@ async function accept(listener: Deno.UnixListener, child: Deno.ChildProcess): Pr
     child.kill("SIGKILL");
     timeout.reject(new Error("The command's guard didn't start"));
   }, START_TIMEOUT_MS);
-  const ended = child.status.then(({ code }) => {
+  const earlyExit = child.status.then(({ code }) => {
     throw new Error(`The command's guard exited immediately, with code ${code}`);
   });
   try {
-    return await Promise.race([listener.accept(), ended, timeout.promise]);
+    return await Promise.race([listener.accept(), earlyExit, timeout.promise]);
   } finally {
     clearTimeout(timer);
-    ended.catch(() => {}); // From now on the guard's exit is expected.
+    earlyExit.catch(() => {}); // From now on the guard's exit is expected.
   }
 }

@@ -3,29 +3,29 @@
 import type { Millis } from "../../../base/process.ts";
 
 /**
- * How long before the lease expires the command gets SIGTERM, capped at a share of the lease. More
- * would terminate commands that a late extension could have saved; less would leave no time to
- * clean up.
+ * How long before the lease expires the command gets SIGTERM, capped at a fraction of the lease. A
+ * larger margin would terminate commands that a late extension could have saved; a smaller one
+ * would leave no time to clean up.
  */
-const TERM_MS: Millis = 300;
-const TERM_SHARE = 0.3;
+const SIGTERM_MARGIN_MS: Millis = 300;
+const SIGTERM_MAX_LEASE_FRACTION = 0.3;
 
 /**
  * How long before the lease expires the command gets SIGKILL, capped at a share of the lease. A
  * busy machine needs this time to kill it.
  */
-const KILL_MS: Millis = 100;
-const KILL_SHARE = 0.1;
+const SIGKILL_MARGIN_MS: Millis = 100;
+const SIGKILL_MAX_LEASE_FRACTION = 0.1;
 
 /**
  * A command isn't started with less time than this left until SIGTERM, capped at a share of the
  * lease.
  */
-const START_MS: Millis = 150;
-const START_SHARE = 0.2;
+const START_MARGIN_MS: Millis = 150;
+const START_MAX_LEASE_FRACTION = 0.2;
 
 /** The share of the SIGKILL margin at which mpcomm kills the command if the guard hasn't. */
-const BACKUP_SHARE = 0.5;
+const BACKUP_KILL_FRACTION = 0.5;
 
 /** The expiry of a lease, and the deadlines before it. */
 export interface GuardDeadline {
@@ -42,13 +42,13 @@ export interface GuardDeadline {
 
 /** Returns the deadlines for a lease of `leaseMs` that expires at `until`. */
 export function guardDeadline(until: Millis, leaseMs: Millis): GuardDeadline {
-  const killMs = Math.min(KILL_MS, KILL_SHARE * leaseMs);
-  const termAt = until - Math.min(TERM_MS, TERM_SHARE * leaseMs);
+  const killMarginMs = Math.min(SIGKILL_MARGIN_MS, SIGKILL_MAX_LEASE_FRACTION * leaseMs);
+  const termAt = until - Math.min(SIGTERM_MARGIN_MS, SIGTERM_MAX_LEASE_FRACTION * leaseMs);
   return {
     until,
-    startBy: termAt - Math.min(START_MS, START_SHARE * leaseMs),
+    startBy: termAt - Math.min(START_MARGIN_MS, START_MAX_LEASE_FRACTION * leaseMs),
     termAt,
-    killAt: until - killMs,
-    backupAt: until - BACKUP_SHARE * killMs,
+    killAt: until - killMarginMs,
+    backupAt: until - BACKUP_KILL_FRACTION * killMarginMs,
   };
 }

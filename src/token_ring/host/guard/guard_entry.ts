@@ -10,8 +10,8 @@ export { FENCE_VARIABLE } from "./guard_protocol.ts";
 const GUARD_FLAG = "--guard";
 
 /** Returns the arguments for a guard that connects to this Unix socket. */
-export function guardArgs(socket: string): string[] {
-  return [GUARD_FLAG, socket];
+export function guardArgs(socketPath: string): string[] {
+  return [GUARD_FLAG, socketPath];
 }
 
 export function isGuard(args: readonly string[]): boolean {

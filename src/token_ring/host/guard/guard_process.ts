@@ -46,7 +46,7 @@ import {
 export const GRACE_MS: Millis = 500;
 
 /** How often to look for new processes during termination. */
-const POLL_MS: Millis = 40;
+const POLL_INTERVAL_MS: Millis = 40;
 
 /** How long after mpcomm's death its parent shell has to take the terminal back. */
 const TERMINAL_TAKEBACK_MS: Millis = 300;
@@ -55,10 +55,10 @@ const TERMINAL_TAKEBACK_MS: Millis = 300;
  * The delay before resuming a stopped command on a terminal. The command stops slightly later than
  * the guard gets the signal.
  */
-const CONTINUE_MS: Millis = 50;
+const RESUME_DELAY_MS: Millis = 50;
 
 /** How often to check whether the machine has slept, which shortens the remaining lease. */
-const SLEEP_CHECK_MS: Millis = 50;
+const SLEEP_CHECK_INTERVAL_MS: Millis = 50;
 
 /** Signals that terminate or stop a process by default. SIGUSR1 is already ignored. */
 const CAUGHT_SIGNALS: readonly Deno.Signal[] = [
@@ -81,21 +81,21 @@ const CAUGHT_SIGNALS: readonly Deno.Signal[] = [
 ];
 
 /** Guards the command of the mpcomm process that listens on the socket. Returns the exit code. */
-export async function runGuard(socket: string): Promise<number> {
+export async function runGuard(socketPath: string): Promise<number> {
   const guard = new Guard();
   try {
-    await guard.run(await Deno.connect({ transport: "unix", path: socket }));
+    await guard.run(await Deno.connect({ transport: "unix", path: socketPath }));
     return 0;
   } catch {
-    await removeSocket(socket);
+    await removeSocket(socketPath);
     return 1; // mpcomm has exited, and no command was started.
   }
 }
 
 /** Removes the socket that a killed mpcomm has left behind, and its otherwise empty folder. */
-async function removeSocket(socket: string): Promise<void> {
-  const folder = socket.slice(0, socket.lastIndexOf("/"));
-  for (const path of [socket, folder]) await Deno.remove(path).catch(() => {});
+async function removeSocket(socketPath: string): Promise<void> {
+  const folder = socketPath.slice(0, socketPath.lastIndexOf("/"));
+  for (const path of [socketPath, folder]) await Deno.remove(path).catch(() => {});
 }
 
 class Guard {
@@ -105,8 +105,8 @@ class Guard {
   #deadline: GuardDeadline | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #hasTerminal = false;
-  #isEnding = false;
-  #isContinuing = false;
+  #isTerminating = false;
+  #isResuming = false;
   #isOrphaned = false;
   /** Signals from the keyboard that arrived before the command started. */
   readonly #pendingSignals: Deno.Signal[] = [];
@@ -114,7 +114,7 @@ class Guard {
   readonly #signaledGroups = new Set<number>();
   readonly #finished = Promise.withResolvers<void>();
   /** On a terminal: the shell that hands the terminal back when the guard exits. */
-  readonly #launcher = Deno.ppid;
+  readonly #launcherPid = Deno.ppid;
 
   constructor() {
     for (const signal of CAUGHT_SIGNALS) {
@@ -191,23 +191,23 @@ class Guard {
   #setDeadline(until: Millis, leaseMs: Millis): void {
     this.#lease = { until, leaseMs };
     this.#deadline = guardDeadline(until, leaseMs);
-    this.#watch();
+    this.#checkDeadline();
   }
 
   #watchSleep(): void {
-    const watch = new SleepDetector();
+    const sleepDetector = new SleepDetector();
     setInterval(() => {
-      const sleptMs = watch.sleptMs();
+      const sleptMs = sleepDetector.sleptMs();
       if (sleptMs > 0) this.#setDeadline(this.#lease.until - sleptMs, this.#lease.leaseMs);
-    }, SLEEP_CHECK_MS);
+    }, SLEEP_CHECK_INTERVAL_MS);
   }
 
-  #watch(): void {
+  #checkDeadline(): void {
     clearTimeout(this.#timer);
-    if (this.#isEnding) return; // Too late for an extension.
+    if (this.#isTerminating) return; // Too late for an extension.
     const delayMs = this.#deadline!.termAt - performance.now();
     if (delayMs > 0) {
-      this.#timer = setTimeout(() => this.#watch(), Math.ceil(delayMs));
+      this.#timer = setTimeout(() => this.#checkDeadline(), Math.ceil(delayMs));
       return;
     }
     this.#report({ type: "ending" });
@@ -216,44 +216,44 @@ class Guard {
 
   /** Terminates all processes of the command: SIGTERM, then SIGKILL for any that remain. */
   #terminate(): void {
-    if (this.#isEnding) return;
-    this.#isEnding = true;
+    if (this.#isTerminating) return;
+    this.#isTerminating = true;
     if (this.#child === null) return; // The command will never start.
-    this.#killIn(this.#leftMs);
+    this.#scheduleKill(this.#msUntilKill);
     void this.#sendSigterm();
   }
 
-  #killIn(ms: Millis): void {
-    setTimeout(() => this.#kill(), Math.max(0, Math.floor(ms)));
+  #scheduleKill(delayMs: Millis): void {
+    setTimeout(() => this.#kill(), Math.max(0, Math.floor(delayMs)));
   }
 
-  get #leftMs(): Millis {
+  get #msUntilKill(): Millis {
     return this.#deadline!.killAt - performance.now();
   }
 
   /**
    * Sends SIGTERM to the guard's group, and to the groups that the command has created or creates
    * later. Lists the processes first, because a process can't be found once its parent has exited.
-   * That is slow on a busy machine, and may use up to half of the remaining time.
+   * Listing is slow on a busy machine, and may use up to half of the remaining time.
    */
   async #sendSigterm(): Promise<void> {
-    const listTimeoutMs = Math.max(POLL_MS, this.#leftMs / 2);
-    let groups = await Promise.race([this.#otherGroups(), pause(listTimeoutMs)]);
+    const listTimeoutMs = Math.max(POLL_INTERVAL_MS, this.#msUntilKill / 2);
+    let groups = await Promise.race([this.#listOtherGroups(), pause(listTimeoutMs)]);
     signalAndResumeGroup(Deno.pid, "SIGTERM");
-    this.#killIn(GRACE_MS);
+    this.#scheduleKill(GRACE_MS);
     for (;;) {
       for (const group of groups ?? []) {
         if (this.#signaledGroups.has(group)) continue;
         this.#signaledGroups.add(group);
         signalAndResumeGroup(group, "SIGTERM");
       }
-      await pause(POLL_MS);
-      groups = await this.#otherGroups();
+      await pause(POLL_INTERVAL_MS);
+      groups = await this.#listOtherGroups();
     }
   }
 
   /** Returns the other process groups that contain the command's processes. */
-  async #otherGroups(): Promise<Set<number>> {
+  async #listOtherGroups(): Promise<Set<number>> {
     try {
       return this.#otherGroupsIn(await listProcesses());
     } catch {
@@ -268,7 +268,7 @@ class Guard {
   }
 
   async #kill(): Promise<void> {
-    const table = await Promise.race([listProcesses().catch(() => {}), pause(POLL_MS)]);
+    const table = await Promise.race([listProcesses().catch(() => {}), pause(POLL_INTERVAL_MS)]);
     if (table !== undefined) {
       this.#yieldTerminal(table);
       for (const group of this.#otherGroupsIn(table)) this.#signaledGroups.add(group);
@@ -282,20 +282,20 @@ class Guard {
    * does when mpcomm is killed or stopped. Returns whether the terminal was taken.
    */
   #yieldTerminal(table: ProcessTable): boolean {
-    if (!isTerminalTaken(table, Deno.pid, this.#launcher)) return false;
-    if (table.get(Deno.pid)?.parent === this.#launcher) Deno.kill(this.#launcher, "SIGKILL");
+    if (!isTerminalTaken(table, Deno.pid, this.#launcherPid)) return false;
+    if (table.get(Deno.pid)?.parent === this.#launcherPid) Deno.kill(this.#launcherPid, "SIGKILL");
     return true;
   }
 
   /**
-   * An interactive shell that waited for mpcomm takes the terminal just after mpcomm's death. A
-   * script never does, and needs the launcher to hand it back.
+   * Waits for mpcomm's parent to take the terminal. An interactive shell takes it just after
+   * mpcomm's death. A script never does, and needs the launcher to hand it back.
    */
   async #waitForTerminalTakeback(): Promise<void> {
     const endAt = performance.now() + TERMINAL_TAKEBACK_MS;
     while (!this.#yieldTerminal(await listProcesses())) {
       if (!this.#isOrphaned || performance.now() >= endAt) return;
-      await pause(POLL_MS);
+      await pause(POLL_INTERVAL_MS);
     }
   }
 
@@ -304,7 +304,7 @@ class Guard {
     this.#report({ type: "ended", code, signal });
     while (await this.#hasSurvivors()) {
       this.#terminate();
-      await pause(POLL_MS);
+      await pause(POLL_INTERVAL_MS);
     }
     if (this.#hasTerminal) await this.#waitForTerminalTakeback().catch(() => {}); // The process table was unavailable.
     this.#finished.resolve();
@@ -333,14 +333,14 @@ class Guard {
       return;
     }
     const mayHaveStopped = signal === "SIGTSTP" || signal === "SIGCHLD";
-    if (!mayHaveStopped || !this.#hasTerminal || this.#isContinuing) return;
-    // Ctrl-Z would lose the lock, and any unsaved work with it: the user can't get the shell back
-    // without stopping mpcomm, which must keep running while it holds the lock.
-    this.#isContinuing = true;
+    if (!mayHaveStopped || !this.#hasTerminal || this.#isResuming) return;
+    // Undo Ctrl-Z, which would lose the lock and any unsaved work: the user can't get the shell
+    // back without stopping mpcomm, which must keep running while it holds the lock.
+    this.#isResuming = true;
     setTimeout(() => {
-      this.#isContinuing = false;
+      this.#isResuming = false;
       signalGroup(Deno.pid, "SIGCONT");
-    }, CONTINUE_MS);
+    }, RESUME_DELAY_MS);
   }
 
   #report(message: GuardReport): void {

@@ -77,7 +77,7 @@ export class GuardChannel<Sent extends object, Received extends object> {
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #encoder = new TextEncoder();
   /** Resolves when the last message has been written. */
-  #sent: Promise<void> = Promise.resolve();
+  #lastWrite: Promise<void> = Promise.resolve();
 
   /** Takes ownership of the connection. */
   constructor(connection: Deno.Conn) {
@@ -87,23 +87,23 @@ export class GuardChannel<Sent extends object, Received extends object> {
 
   /** Sends a message. Does nothing if the other side has exited. */
   send(message: Sent): void {
-    this.#sent = this.#writer.write(this.#encoder.encode(`${JSON.stringify(message)}\n`))
+    this.#lastWrite = this.#writer.write(this.#encoder.encode(`${JSON.stringify(message)}\n`))
       .catch(() => {}); // `messages` reports the closed connection.
   }
 
   /** Resolves when all messages have been handed to the kernel. */
   async flush(): Promise<void> {
-    await this.#sent;
+    await this.#lastWrite;
   }
 
   /** Yields messages until either side closes. */
   async *messages(): AsyncGenerator<Received> {
     const decoder = new TextDecoder();
-    let rest = "";
+    let partialLine = "";
     try {
       for await (const bytes of this.#connection.readable) {
-        const lines = (rest + decoder.decode(bytes, { stream: true })).split("\n");
-        rest = lines.pop()!;
+        const lines = (partialLine + decoder.decode(bytes, { stream: true })).split("\n");
+        partialLine = lines.pop()!;
         for (const line of lines) yield JSON.parse(line) as Received;
       }
     } catch (error) {

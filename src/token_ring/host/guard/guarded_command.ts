@@ -43,13 +43,13 @@ import { guardDeadline } from "./guard_deadline.ts";
 import { GRACE_MS } from "./guard_process.ts";
 
 /** How often to check whether killed processes have exited. */
-const POLL_MS: Millis = 10;
+const POLL_INTERVAL_MS: Millis = 10;
 
 /** The longest wait for a killed process, which may be stuck in the kernel. */
 const EXIT_TIMEOUT_MS: Millis = 2000;
 
 /** The exit status of a killed process. */
-const KILLED = { code: 137, signal: "SIGKILL" } as const;
+const KILLED_STATUS = { code: 137, signal: "SIGKILL" } as const;
 
 export interface CommandLine {
   /** A path, or a name to look up in PATH. */
@@ -75,29 +75,28 @@ export interface CommandExit {
   readonly code: number;
   readonly signal: string | null;
   /**
-   * Why the command was terminated early: its lease was about to expire, or its guard was killed.
-   * Null if it exited by itself or on another process's signal.
+   * What terminated the command early: "lease" if its lease was about to expire, "guard" if its
+   * guard was killed. Null if it exited by itself or on another process's signal.
    */
   readonly wasEnded: "lease" | "guard" | null;
 }
 
 export class GuardedCommand {
-  readonly #line: CommandLine;
+  readonly #commandLine: CommandLine;
   readonly #path: string;
-  #ended = Promise.withResolvers<CommandExit>();
+  #exited = Promise.withResolvers<CommandExit>();
   #launched = Promise.withResolvers<boolean>();
   /** Signals received before the command started. */
-  #signals: Deno.Signal[] = [];
+  #pendingSignals: Deno.Signal[] = [];
   #guard: GuardConnection | null;
   /** The lease's expiry on this process's clock, and its length. */
   #lease: { until: Millis; leaseMs: Millis } | null = null;
   #backupTimer: ReturnType<typeof setTimeout> | undefined;
   #isStarted = false;
   #isRunning = false;
-  /** Whether the guard was sent the `start` message. */
-  #wasSent = false;
+  #wasStartSent = false;
   #isOverdue = false;
-  #isLost = false;
+  #isLockLost = false;
 
   /**
    * Finds the command and does all the slow work, so that it can start as soon as the lock is
@@ -107,15 +106,15 @@ export class GuardedCommand {
    * @throws {CommandError} if the command doesn't exist or can't be run.
    * @throws {Error} if the guard can't be started.
    */
-  static async prepare(line: CommandLine): Promise<GuardedCommand> {
-    const path = await findCommand(line.command);
-    const placement = await choosePlacement();
-    const guard = placement.takesTerminal ? null : await GuardConnection.open(placement);
-    return new GuardedCommand(line, path, guard);
+  static async prepare(commandLine: CommandLine): Promise<GuardedCommand> {
+    const path = await findCommand(commandLine.command);
+    const attachment = await chooseAttachment();
+    const guard = attachment.takesTerminal ? null : await GuardConnection.open(attachment);
+    return new GuardedCommand(commandLine, path, guard);
   }
 
-  private constructor(line: CommandLine, path: string, guard: GuardConnection | null) {
-    this.#line = line;
+  private constructor(commandLine: CommandLine, path: string, guard: GuardConnection | null) {
+    this.#commandLine = commandLine;
     this.#path = path;
     this.#guard = guard;
     this.ended.catch(() => {}); // Callers that await `ended` still get the error.
@@ -128,7 +127,7 @@ export class GuardedCommand {
    * `Error` if its guard could not.
    */
   get ended(): Promise<CommandExit> {
-    return this.#ended.promise;
+    return this.#exited.promise;
   }
 
   /**
@@ -140,18 +139,18 @@ export class GuardedCommand {
   }
 
   start({ fence, remainingMs, countedFrom = performance.now() }: CommandGrant): void {
-    if (this.#isStarted) throw new Error("The command was started already");
+    if (this.#isStarted) throw new Error("The command has already been started");
     this.#isStarted = true;
     this.#setLease(remainingMs, countedFrom);
-    const ended = this.#ended;
+    const exited = this.#exited;
     const launched = this.#launched;
-    this.#run(fence).then((end) => {
+    this.#run(fence).then((exitReport) => {
       if (this.#neverRan) this.#reset();
       launched.resolve(this.#isStarted);
-      ended.resolve(end);
+      exited.resolve(exitReport);
     }, (error) => {
       launched.resolve(true);
-      ended.reject(error);
+      exited.reject(error);
     });
   }
 
@@ -159,7 +158,7 @@ export class GuardedCommand {
   extend(remainingMs: Millis, countedFrom: Millis = performance.now()): void {
     if (!this.#isStarted) throw new Error("The command was not started");
     this.#setLease(remainingMs, countedFrom);
-    if (this.#isRunning) this.#guard!.send({ type: "extend", ...this.#guardLease() });
+    if (this.#isRunning) this.#guard!.send({ type: "extend", ...this.#leaseOnGuardClock() });
   }
 
   /**
@@ -169,7 +168,7 @@ export class GuardedCommand {
   signal(signal: Deno.Signal): void {
     if (!this.#isStarted) return;
     if (this.#isRunning) this.#guard!.send({ type: "signal", signal });
-    else this.#signals.push(signal);
+    else this.#pendingSignals.push(signal);
   }
 
   /**
@@ -178,7 +177,7 @@ export class GuardedCommand {
    */
   lose(): void {
     if (this.#isRunning) this.signal("SIGTERM");
-    else this.#isLost = true;
+    else this.#isLockLost = true;
   }
 
   /** Closes the guard, which terminates the command if it is running. */
@@ -195,27 +194,27 @@ export class GuardedCommand {
       const { until, leaseMs } = this.#lease!;
       const { startBy, termAt } = guardDeadline(until, leaseMs);
       const now = performance.now();
-      if (this.#isLost || now >= termAt) return false;
+      if (this.#isLockLost || now >= termAt) return false;
       if (now < startBy) return true;
-      await pause(POLL_MS);
+      await pause(POLL_INTERVAL_MS);
     }
   }
 
   /** Whether the command certainly never ran. If the guard was killed, that can't be determined. */
   get #neverRan(): boolean {
     const { pid, isEnding } = this.#guard!;
-    return !this.#wasSent || (pid === null && isEnding);
+    return !this.#wasStartSent || (pid === null && isEnding);
   }
 
   #reset(): void {
-    this.#ended = Promise.withResolvers();
+    this.#exited = Promise.withResolvers();
     this.ended.catch(() => {});
     this.#launched = Promise.withResolvers();
-    this.#signals = [];
+    this.#pendingSignals = [];
     this.#isStarted =
-      this.#wasSent =
+      this.#wasStartSent =
       this.#isOverdue =
-      this.#isLost =
+      this.#isLockLost =
         false;
   }
 
@@ -225,7 +224,7 @@ export class GuardedCommand {
   }
 
   /** Returns the lease on the guard's clock. */
-  #guardLease(): { until: Millis; leaseMs: Millis } {
+  #leaseOnGuardClock(): { until: Millis; leaseMs: Millis } {
     const { until, leaseMs } = this.#lease!;
     return { until: until + this.#guard!.clockOffset, leaseMs };
   }
@@ -234,7 +233,7 @@ export class GuardedCommand {
     clearTimeout(this.#backupTimer);
     const { until, leaseMs } = this.#lease!;
     const delayMs = guardDeadline(until, leaseMs).backupAt - performance.now();
-    this.#backupTimer = setTimeout(() => this.#killLate(), Math.max(0, Math.floor(delayMs)));
+    this.#backupTimer = setTimeout(() => this.#killOverdue(), Math.max(0, Math.floor(delayMs)));
   }
 
   async #run(fence: number): Promise<CommandExit> {
@@ -243,21 +242,21 @@ export class GuardedCommand {
       this.#guard = guard;
       guard.onStarted = () => this.#launched.resolve(true);
       await guard.syncClock();
-      if (!await this.#waitForEnoughLease() || this.#isLost) {
+      if (!await this.#waitForEnoughLease() || this.#isLockLost) {
         if (guard.hasTerminal) await guard.close(); // Return the terminal to the user during the wait.
-        return { ...KILLED, wasEnded: "lease" };
+        return { ...KILLED_STATUS, wasEnded: "lease" };
       }
       guard.send({
         type: "start",
         path: this.#path,
-        ...this.#line,
+        ...this.#commandLine,
         env: userEnvironment(),
         fence,
         hasTerminal: guard.hasTerminal,
-        ...this.#guardLease(),
+        ...this.#leaseOnGuardClock(),
       });
-      this.#isRunning = this.#wasSent = true;
-      for (const signal of this.#signals) guard.send({ type: "signal", signal });
+      this.#isRunning = this.#wasStartSent = true;
+      for (const signal of this.#pendingSignals) guard.send({ type: "signal", signal });
       await guard.untilDisconnected();
       return await this.#finish(guard);
     } finally {
@@ -269,26 +268,27 @@ export class GuardedCommand {
   /** Returns the existing guard or starts a new one, on the terminal if that is still available. */
   async #openGuard(): Promise<GuardConnection> {
     if (this.#guard !== null && !this.#guard.isDisconnected) return this.#guard;
-    const placement = await choosePlacement();
-    const guard = await GuardConnection.open(placement) ??
-      await GuardConnection.open({ ...placement, takesTerminal: false });
+    const attachment = await chooseAttachment();
+    const guard = await GuardConnection.open(attachment) ??
+      await GuardConnection.open({ ...attachment, takesTerminal: false });
     return guard!;
   }
 
   /**
-   * After the guard has disconnected, makes sure that the command has exited too, and returns how.
+   * After the guard has disconnected, makes sure that the command has exited too, and returns its
+   * exit status.
    */
   async #finish(guard: GuardConnection): Promise<CommandExit> {
-    const { end, failure, isEnding } = guard;
-    if (end === null && failure === null) await this.#terminateAll(guard);
+    const { end: exitReport, failure, isEnding } = guard;
+    if (exitReport === null && failure === null) await this.#terminateAll(guard);
     await Promise.race([guard.untilExited(), pause(EXIT_TIMEOUT_MS)]);
     guard.kill();
     if (failure !== null) throw failure;
     await waitForExit([guard.group], performance.now() + EXIT_TIMEOUT_MS);
-    const { code, signal } = end ?? KILLED;
+    const { code, signal } = exitReport ?? KILLED_STATUS;
     if (signal === "SIGINT" && guard.hasTerminal) await interruptOwnGroup();
     if (isEnding || this.#isOverdue) return { code, signal, wasEnded: "lease" };
-    return { code, signal, wasEnded: end === null ? "guard" : null };
+    return { code, signal, wasEnded: exitReport === null ? "guard" : null };
   }
 
   /** Terminates the command's processes in place of a killed guard. */
@@ -304,7 +304,7 @@ export class GuardedCommand {
   }
 
   /** Kills the command when the lease has nearly expired and the guard hasn't acted. */
-  async #killLate(): Promise<void> {
+  async #killOverdue(): Promise<void> {
     this.#isOverdue = true;
     const guard = this.#guard;
     // If the command isn't running yet, the guard won't start it this late.
@@ -313,19 +313,22 @@ export class GuardedCommand {
     if (guard.isDisconnected) return;
     // The guard dies with the command, so list the command's processes first. On a busy machine
     // that may take longer than the lease has left.
-    const leftMs = this.#lease!.until - performance.now();
-    const groups = await Promise.race([listGroups(guard), pause(leftMs / 2)]);
+    const remainingLeaseMs = this.#lease!.until - performance.now();
+    const groups = await Promise.race([listGroups(guard), pause(remainingLeaseMs / 2)]);
     for (const group of groups ?? [guard.group]) signalGroup(group, "SIGKILL");
   }
 
   /**
    * Waits for the guard to report whether it started the command. If this process was suspended,
-   * the report is merely unread. But the guard may be the stopped process while the command runs,
-   * so the wait stays within the lease, or is no longer than this process is already overdue.
+   * the report is merely unread. But the guard itself may be stopped while the command runs, so the
+   * wait is limited: to a third of the remaining lease or, if that has expired, to the time since
+   * it did.
    */
   async #awaitReport(guard: GuardConnection): Promise<void> {
-    const leftMs = this.#lease!.until - performance.now();
-    const waitMs = leftMs > 0 ? leftMs / 3 : Math.min(GRACE_MS, -leftMs);
+    const remainingLeaseMs = this.#lease!.until - performance.now();
+    const waitMs = remainingLeaseMs > 0
+      ? remainingLeaseMs / 3
+      : Math.min(GRACE_MS, -remainingLeaseMs);
     await Promise.race([guard.syncClock(), pause(waitMs)]);
   }
 }
@@ -342,7 +345,7 @@ async function listGroups({ group, pid }: GuardConnection): Promise<Set<number>>
 /** Waits until these groups have no live processes, or until `endAt`. */
 async function waitForExit(groups: Iterable<number>, endAt: Millis): Promise<void> {
   for (const group of groups) {
-    while (performance.now() < endAt && await isGroupAlive(group)) await pause(POLL_MS);
+    while (performance.now() < endAt && await isGroupAlive(group)) await pause(POLL_INTERVAL_MS);
   }
 }
 
@@ -356,7 +359,7 @@ async function interruptOwnGroup(): Promise<void> {
 }
 
 /** Decides whether the guard and the command get the terminal and stdin. */
-async function choosePlacement(): Promise<GuardPlacement> {
+async function chooseAttachment(): Promise<GuardPlacement> {
   const streams = [Deno.stdin, Deno.stdout, Deno.stderr];
   if (!streams.some((stream) => stream.isTerminal())) {
     return { takesTerminal: false, stdin: "inherit" };

@@ -15,26 +15,26 @@ import {
 import type { LockRequest, RingReport, TokenVisit } from "../ring_report.ts";
 
 /** Positions in a lane, from 0 (top) to 1. */
-const USE = { top: 0.1, bottom: 0.58 } as const;
-const WAIT = { top: 0.26, bottom: 0.42 } as const;
-const TOKEN = { top: 0.64, bottom: 0.96 } as const;
+const HOLD_BAND = { top: 0.1, bottom: 0.58 } as const;
+const WAIT_BAND = { top: 0.26, bottom: 0.42 } as const;
+const TOKEN_BAND = { top: 0.64, bottom: 0.96 } as const;
 
 /** Returns everything that the timeline draws. */
 export function ringLanes(ring: RingReport): LaneItems {
   const { nodes, faults, durationMs, visits, requests, healedAt, settledAt, focusAt } = ring;
   const links = linkFaults(faults, nodes, durationMs);
-  const laneOf = (node: number) => node + links.lanes.length;
+  const toLane = (node: number) => node + links.lanes.length;
   return {
     lanes: [...links.lanes, ...nodes],
     bars: [
-      ...processFaults(faults, nodes, laneOf, durationMs),
+      ...processFaults(faults, nodes, toLane, durationMs),
       ...links.bars,
-      ...requests.items.flatMap((use) => lockBars(use, laneOf(use.node), ring)),
+      ...requests.items.flatMap((request) => lockBars(request, toLane(request.node), ring)),
       ...visits.items.map((visit, i) =>
-        tokenBar(visit, laneOf(visit.node), nodes, visits.items[i - 1]?.epoch !== visit.epoch)
+        tokenBar(visit, toLane(visit.node), nodes, visits.items[i - 1]?.epoch !== visit.epoch)
       ),
     ],
-    marks: tokenMarks(visits.items, laneOf, nodes),
+    marks: tokenMarks(visits.items, toLane, nodes),
     lines: [],
     rules: [
       ...phaseRules(healedAt, settledAt),
@@ -47,24 +47,28 @@ export function ringLanes(ring: RingReport): LaneItems {
  * Returns the bars for waiting for the lock and for holding it. Waits at one node can overlap, so
  * they are translucent.
  */
-function lockBars(use: LockRequest, lane: number, { nodes, durationMs }: RingReport): LaneBar[] {
-  const { node, requestedAt, grantedAt, endedAt, fence, isViolation } = use;
+function lockBars(
+  request: LockRequest,
+  lane: number,
+  { nodes, durationMs }: RingReport,
+): LaneBar[] {
+  const { node, requestedAt, grantedAt, endedAt, fence, isViolation } = request;
   const color = processColor(node);
-  const until = grantedAt ?? endedAt ?? durationMs;
+  const waitEndAt = grantedAt ?? endedAt ?? durationMs;
   const wait = bar({
     kind: "wait",
     lane,
     from: requestedAt,
-    to: until,
-    ...WAIT,
+    to: waitEndAt,
+    ...WAIT_BAND,
     fill: color,
     opacity: 0.35,
-    tip: `${nodes[node]} waited ${formatSpan(until - requestedAt)} for the lock` +
+    tip: `${nodes[node]} waited ${formatSpan(waitEndAt - requestedAt)} for the lock` +
       `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatAt(requestedAt)}`,
   });
   if (grantedAt === null) return [wait];
   const to = endedAt ?? durationMs;
-  const number = formatInteger(fence ?? 0);
+  const fenceText = formatInteger(fence ?? 0);
   return [
     wait,
     bar({
@@ -72,12 +76,12 @@ function lockBars(use: LockRequest, lane: number, { nodes, durationMs }: RingRep
       lane,
       from: grantedAt,
       to,
-      ...USE,
+      ...HOLD_BAND,
       fill: color,
       stroke: isViolation ? "var(--bad)" : "none",
-      label: `${isViolation ? "✗ " : ""}${number}`,
+      label: `${isViolation ? "✗ " : ""}${fenceText}`,
       tip: `${nodes[node]} held the lock, fencing number ` +
-        `${number}${isViolation ? ": it should not have been granted" : ""}\n${
+        `${fenceText}${isViolation ? ": it should not have been granted" : ""}\n${
           formatAt(grantedAt)
         } ` +
         `to ${formatAt(to)}`,
@@ -97,7 +101,7 @@ function tokenBar(
     lane,
     from,
     to,
-    ...TOKEN,
+    ...TOKEN_BAND,
     fill: "var(--fg)",
     opacity: 0.65,
     label: isLabelled ? `epoch ${epoch}` : "",
@@ -110,16 +114,16 @@ function tokenBar(
 /** Marks where each token was created, and where it was last seen. */
 function tokenMarks(
   visits: readonly TokenVisit[],
-  laneOf: (node: number) => number,
+  toLane: (node: number) => number,
   nodes: readonly string[],
 ): LaneMark[] {
-  const y = (TOKEN.top + TOKEN.bottom) / 2;
+  const y = (TOKEN_BAND.top + TOKEN_BAND.bottom) / 2;
   const seenEpochs = new Set<number>();
   return visits.flatMap(({ node, from, to, epoch, isLast }) => {
-    const lane = laneOf(node);
+    const lane = toLane(node);
     const isFirst = !seenEpochs.has(epoch);
     seenEpochs.add(epoch);
-    const created: LaneMark = {
+    const createdMark: LaneMark = {
       lane,
       at: from,
       y,
@@ -128,7 +132,7 @@ function tokenMarks(
       color: "var(--fg)",
       tip: `a token of epoch ${epoch} at ${nodes[node]}\n${formatAt(from)}`,
     };
-    const last: LaneMark = {
+    const lastSeenMark: LaneMark = {
       lane,
       at: to,
       y,
@@ -137,6 +141,6 @@ function tokenMarks(
       color: "var(--fg)",
       tip: `the token of epoch ${epoch} was last seen at ${nodes[node]}\nuntil ${formatAt(to)}`,
     };
-    return [...(isFirst ? [created] : []), ...(isLast ? [last] : [])];
+    return [...(isFirst ? [createdMark] : []), ...(isLast ? [lastSeenMark] : [])];
   });
 }

@@ -15,7 +15,7 @@ export function ringSteps(ring: RingReport): Step[] {
   const { nodes, visits, requests } = ring;
   const protocolSteps = [
     ...tokenSteps(visits.items, visits.first > 0, nodes),
-    ...requests.items.flatMap((use) => lockSteps(use, nodes)),
+    ...requests.items.flatMap((request) => lockSteps(request, nodes)),
   ];
   return simulationSteps(ring, protocolSteps, ringViolations(ring), nodes);
 }
@@ -32,21 +32,21 @@ export function ringViolations({ run }: RingReport): LocatedViolation[] {
  */
 function tokenSteps(
   visits: readonly TokenVisit[],
-  isPart: boolean,
+  isTruncated: boolean,
   nodes: readonly string[],
 ): Step[] {
-  const last = new Map<number, TokenVisit>();
+  const lastVisits = new Map<number, TokenVisit>();
   return visits.map((visit) => {
     const { node, from: at, epoch, sequence } = visit;
-    const before = last.get(epoch);
-    last.set(epoch, visit);
-    if (before === undefined && !(isPart && visit === visits[0])) {
+    const previous = lastVisits.get(epoch);
+    lastVisits.set(epoch, visit);
+    if (previous === undefined && !(isTruncated && visit === visits[0])) {
       const text = `${nodes[node]} had a new token, of epoch ${epoch}`;
       return { at, processes: [node], kind: "normal", text };
     }
     // If the hops aren't consecutive, this is a duplicate token, or one that was elsewhere in
     // between.
-    const sender = before?.sequence === sequence - 1 ? before.node : node;
+    const sender = previous?.sequence === sequence - 1 ? previous.node : node;
     const from = sender === node ? "" : ` from ${nodes[sender]}`;
     const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${
       formatInteger(sequence)
@@ -69,13 +69,13 @@ function lockSteps(
       ...step(endedAt, `${name} stopped waiting for the lock`),
     ];
   }
-  const number = `fencing number ${formatInteger(fence ?? 0)}`;
+  const fenceText = `fencing number ${formatInteger(fence ?? 0)}`;
   return [
     ...step(requestedAt, `${name} requested the lock`),
     ...step(
       grantedAt,
-      `${name} got the lock after ${formatSpan(grantedAt - requestedAt)}, with ${number}`,
+      `${name} got the lock after ${formatSpan(grantedAt - requestedAt)}, with ${fenceText}`,
     ),
-    ...step(endedAt, `${name} stopped using the lock (${number})`),
+    ...step(endedAt, `${name} stopped using the lock (${fenceText})`),
   ];
 }

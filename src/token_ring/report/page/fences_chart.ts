@@ -18,10 +18,8 @@ import type { LockRequest, RingReport } from "../ring_report.ts";
 const HEIGHT = 240;
 const MARGIN = { left: 100, right: 14 } as const;
 
-/** The maximum number of epochs to mark. */
-const EPOCHS_MAX = 16;
-/** The minimum distance between epoch labels. */
-const EPOCH_NAME_PX = 14;
+const MAX_EPOCH_MARKS = 16;
+const EPOCH_LABEL_SPACING_PX = 14;
 
 /** The distance between the fencing numbers of consecutive epochs. */
 const EPOCH_STEP = 1_000_000_000;
@@ -68,7 +66,7 @@ export function fencesChart(ring: RingReport): Chart {
       h(
         "p",
         { class: "legend muted" },
-        explanation(fences, grants.some(({ isViolation }) => isViolation)),
+        explainFences(fences, grants.some(({ isViolation }) => isViolation)),
       ),
     ),
     table: () => grantTable(grants, ring.nodes),
@@ -79,7 +77,7 @@ export function fencesChart(ring: RingReport): Chart {
  * Explains how fencing numbers are composed, with an example. A planted bug may produce other
  * numbers.
  */
-function explanation(fences: readonly number[], hasViolation: boolean): string {
+function explainFences(fences: readonly number[], hasViolation: boolean): string {
   const sample = fences.findLast((fence) => fence > EPOCH_STEP);
   const example = sample === undefined
     ? "; the numbers of this run are different"
@@ -95,21 +93,21 @@ function explanation(fences: readonly number[], hasViolation: boolean): string {
 
 /** Returns the grants in time order, and the distinct fencing numbers in ascending order. */
 function collectGrants({ requests }: RingReport): { fences: readonly number[]; grants: Grant[] } {
-  const granted = requests.items.flatMap((use) =>
-    use.grantedAt === null || use.fence === null
+  const granted = requests.items.flatMap((request) =>
+    request.grantedAt === null || request.fence === null
       ? []
-      : [{ ...use, grantedAt: use.grantedAt, fence: use.fence }]
+      : [{ ...request, grantedAt: request.grantedAt, fence: request.fence }]
   );
   const fences = [...new Set(granted.map(({ fence }) => fence))].sort((a, b) => a - b);
   const ranks = new Map(fences.map((fence, rank) => [fence, rank]));
-  const grants = granted.map((use) => ({ ...use, rank: ranks.get(use.fence)! }))
+  const grants = granted.map((request) => ({ ...request, rank: ranks.get(request.fence)! }))
     .sort((a, b) => a.grantedAt - b.grantedAt);
   return { fences, grants };
 }
 
 function grantMarks(
   grants: readonly Grant[],
-  count: number,
+  fenceCount: number,
   { nodes, durationMs }: RingReport,
   width: number,
 ): Plot.Markish[] {
@@ -117,7 +115,7 @@ function grantMarks(
   const color = ({ node, isViolation }: Grant) => isViolation ? "var(--bad)" : processColor(node);
   const visible = dropOverlapping(grants, (grant) => ({
     x: grant.grantedAt * width / durationMs,
-    y: grant.rank * HEIGHT / count,
+    y: grant.rank * HEIGHT / fenceCount,
     styleKey: `${grant.node} ${grant.isViolation}`,
   }));
   return [
@@ -140,15 +138,18 @@ function grantMarks(
 
 /** Marks when the token of each epoch was first seen. */
 function epochMarks({ visits: { items }, durationMs }: RingReport, width: number): Plot.Markish[] {
-  const first = new Map<number, number>();
-  for (const { epoch, from } of items) if (!first.has(epoch)) first.set(epoch, from);
-  const epochs = [...first].map(([epoch, from]) => ({ epoch, from })).slice(0, EPOCHS_MAX);
+  const firstSeenAt = new Map<number, number>();
+  for (const { epoch, from } of items) if (!firstSeenAt.has(epoch)) firstSeenAt.set(epoch, from);
+  const epochs = [...firstSeenAt].map(([epoch, from]) => ({ epoch, from })).slice(
+    0,
+    MAX_EPOCH_MARKS,
+  );
   const x = ({ from }: { readonly from: number }) => from / 1000;
-  const namePxMs = EPOCH_NAME_PX * durationMs / (width - MARGIN.left - MARGIN.right);
+  const labelSpacingMs = EPOCH_LABEL_SPACING_PX * durationMs / (width - MARGIN.left - MARGIN.right);
   let nextFrom = -Infinity;
   const labelled = epochs.filter(({ from }) => {
     if (from < nextFrom) return false;
-    nextFrom = from + namePxMs;
+    nextFrom = from + labelSpacingMs;
     return true;
   });
   return [

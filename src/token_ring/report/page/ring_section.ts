@@ -24,8 +24,7 @@ import { waitsChart } from "./waits_chart.ts";
 
 /** How many lock requests and token visits to show initially. */
 const INITIAL_ITEMS = 240;
-/** How many to show around a violation. */
-const ITEMS_AROUND = 40;
+const ITEMS_AROUND_VIOLATION = 40;
 
 export const ringSection: Section = ({ report }) => {
   const { summary } = report;
@@ -81,10 +80,10 @@ function initialWindow(
   const count = visits.items.length + requests.items.length;
   const from = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.requestedAt ?? 0);
   if (count <= INITIAL_ITEMS && focusAt === null) return null;
-  const last = Math.max(visits.items.at(-1)?.to ?? 0, requests.items.at(-1)?.requestedAt ?? 0);
-  const wanted = focusAt === null ? INITIAL_ITEMS : ITEMS_AROUND;
-  const span = Math.max(1, Math.min(durationMs, (last - from) * wanted / count));
-  const granted = requests.items.find(({ grantedAt }) => grantedAt !== null);
-  const first = focusAt ?? granted?.grantedAt ?? from;
-  return { from: first - span / 3, to: first + 2 * span / 3 };
+  const lastAt = Math.max(visits.items.at(-1)?.to ?? 0, requests.items.at(-1)?.requestedAt ?? 0);
+  const visibleCount = focusAt === null ? INITIAL_ITEMS : ITEMS_AROUND_VIOLATION;
+  const spanMs = Math.max(1, Math.min(durationMs, (lastAt - from) * visibleCount / count));
+  const firstGranted = requests.items.find(({ grantedAt }) => grantedAt !== null);
+  const anchorAt = focusAt ?? firstGranted?.grantedAt ?? from;
+  return { from: anchorAt - spanMs / 3, to: anchorAt + 2 * spanMs / 3 };
 }

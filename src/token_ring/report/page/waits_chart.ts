@@ -16,9 +16,9 @@ interface Wait extends LockRequest {
 }
 
 export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
-  const waits = requests.items.map((use) => ({
-    ...use,
-    waitedMs: (use.grantedAt ?? use.endedAt ?? durationMs) - use.requestedAt,
+  const waits = requests.items.map((request) => ({
+    ...request,
+    waitedMs: (request.grantedAt ?? request.endedAt ?? durationMs) - request.requestedAt,
   }));
   const granted = waits.filter(({ grantedAt }) => grantedAt !== null);
   const medianWait = formatSpan(median(granted.map(({ waitedMs }) => waitedMs)));
@@ -69,8 +69,8 @@ function statsRow(waits: readonly Wait[]): string[] {
     .map(({ waitedMs }) => waitedMs);
   const counts = [String(waits.length), String(granted.length)];
   if (granted.length === 0) return [...counts, "–", "–"];
-  const longest = granted.reduce((a, b) => Math.max(a, b));
-  return [...counts, formatSpan(longest), formatSpan(median(granted))];
+  const longestMs = granted.reduce((a, b) => Math.max(a, b));
+  return [...counts, formatSpan(longestMs), formatSpan(median(granted))];
 }
 
 function median(values: readonly number[]): number {
