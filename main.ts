@@ -48,7 +48,7 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/member/cli/member_command.ts"),
   },
   "member status": {
-    brief: "Show a group's view, and the members it waits for",
+    brief: "Show a group's view, and who blocks it",
     load: () => import("./src/member/cli/member_status_command.ts"),
   },
   "member remove": {

@@ -39,11 +39,11 @@ const PROPERTIES: Readonly<Record<string, string>> = {
 
 /** What each order doesn't promise, in words that the tables and the help share. */
 const NOT_PROMISED: Readonly<Record<string, readonly string[]>> = {
-  none: ["about loss or order: it is UDP"],
-  fifo: ["different senders", "an answer may come before its question"],
-  causal: ["messages that don't depend on each other"],
-  sequencer: ["without process 0: if it is gone, all wait until another one decides"],
-  lamport: ["past a silent member: all wait until it is back, or go on without it"],
+  none: ["or order: it is plain UDP"],
+  fifo: ["between senders: an answer may arrive before its question"],
+  causal: ["between concurrent messages"],
+  sequencer: ["without process 0: if it fails, the others wait until a new sequencer takes over"],
+  lamport: ["while a member is silent: the others wait until it returns or is excluded"],
 };
 
 ioTest("the tables of orders promise what is judged, and what the help says", async () => {

@@ -11,7 +11,7 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
   "a group: a member crashes": ["member/cli/store_test.ts", "goes on without a killed replica"],
   "a group: a firewall drops or rejects, or a proxy dies": [SPLIT, "speed up the majority"],
   "a group: one of two members crashes": [SPLIT, "restarted at the same address"],
-  "a group: most members crash at once on the survivors' machine": [SPLIT, "was in contact up to"],
+  "a group: most members crash together on the survivors' machine": [SPLIT, "was in contact up to"],
   "a group: most members are unreachable": [SPLIT, "all suspect each other wait"],
   "a group: most members die while the others are out of contact": [SPLIT, "doesn't undo what"],
   "a group: a member starts under the name of an unreachable one": [SPLIT, "a replacement waits"],
@@ -65,7 +65,7 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
     "token_ring/host/ring_changes_test.ts",
     "in a rolling change",
   ],
-  "a ring: most machines are gone for good": [
+  "a ring: most machines are gone permanently": [
     "token_ring/host/ring_changes_test.ts",
     "declared dead",
   ],

@@ -28,7 +28,7 @@ const SKIPPED = new Set([".git", "dist", "node_modules"]);
 export const SHARES: Readonly<Record<string, RegExp>> = {
   lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: |Exercise: )/,
   options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
-  trials: /^docs\/(?:test\.md#|teaching\.md#Exercise: )/,
+  tester: /^docs\/(?:test\.md#|teaching\.md#Exercise: )/,
   multicast: /^(?:README|docs\/(?:chat|machines|orders|topologies))\.md#/,
   protocols: /^docs\/(?:backup|gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
 };

@@ -1,3 +1,3 @@
 import { typeShare } from "./typed_pages.ts";
 
-await typeShare("trials");
+await typeShare("tester");

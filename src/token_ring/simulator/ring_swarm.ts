@@ -61,7 +61,8 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const leaseMs = chance() ? 1500 : 500 + random.below(2500);
   const profile = drawProfile(random);
-  const hasLongHolds = profile === "lease-expiry" || profile === "churn" || profile === "bare-quorum" ||
+  const hasLongHolds = profile === "lease-expiry" || profile === "churn" ||
+    profile === "bare-quorum" ||
     (profile === "reconfiguration" && chance());
   const isBusy = hasLongHolds || (profile !== "token-loss" && chance(0.2));
   const nodes = drawNodes();

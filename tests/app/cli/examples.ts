@@ -25,7 +25,7 @@ export const SHARES = {
   cron: ["06_cron_lock"],
   ring: ["10_tokenring", "11_fenced_resource"],
   programs: ["14_store", "15_counter"],
-  trials: ["16_test"],
+  tester: ["16_test"],
   replicated: ["17_replicated"],
 } as const;
 
@@ -149,7 +149,7 @@ async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
 export function testExamples(share: keyof typeof SHARES): void {
   for (const name of SHARES[share]) {
     testExample(name, false);
-    if (share !== "simulator" && share !== "trials") testExample(name, true);
+    if (share !== "simulator" && share !== "tester") testExample(name, true);
   }
 }
 

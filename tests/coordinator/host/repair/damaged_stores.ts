@@ -71,7 +71,7 @@ export function makeStore(path: string, otherMembers = 0): void {
 
 /** A store that a release wrote. */
 export function copyReleasedStore(format: 1 | 2, path: string): void {
-  const url = new URL(`../store_of_format_${format}.db.gz`, import.meta.url);
+  const url = new URL(`../sqlite/store_of_format_${format}.db.gz`, import.meta.url);
   Deno.writeFileSync(path, gunzipSync(Deno.readFileSync(url)));
 }
 
