@@ -21,13 +21,13 @@ export function reportCheck(terminal: Terminal, store: string, outcome: CheckOut
   for (const { first, last } of state?.history.deletions ?? []) {
     const affected = affectedMembers({ what: "messages", first, last }, state);
     terminal.event({ event: "recorded", what: "deletion", first, last, affected });
-    const rest = affected.length === 0 ? "" : `; not yet notified: ${nameList(affected)}`;
-    terminal.print(`Recorded earlier: the loss of ${describeRange(first, last)}${rest}`);
+    const suffix = affected.length === 0 ? "" : `; not yet notified: ${nameList(affected)}`;
+    terminal.print(`Recorded earlier: the loss of ${describeRange(first, last)}${suffix}`);
   }
   for (const { after, upTo, at } of state?.history.restores ?? []) {
     terminal.event({ event: "recorded", what: "restore", after, upTo, at });
-    const rest = upTo > after ? `, which lost at least ${describeRange(after + 1, upTo)}` : "";
-    terminal.print(`Recorded earlier: a restore to message ${after}${rest}`);
+    const suffix = upTo > after ? `, which lost at least ${describeRange(after + 1, upTo)}` : "";
+    terminal.print(`Recorded earlier: a restore to message ${after}${suffix}`);
   }
   if (result === "whole" && findings.hasChecksums === false) {
     terminal.notice(
@@ -63,9 +63,11 @@ function formatVerdict(
     return `is damaged (readable: ${counts}). Stop its coordinators, and run this command with ` +
       "--repair, or restore a backup";
   }
-  const how = lost.length === 0 ? "without any loss" : "with the losses above";
-  const kept = original === undefined ? "" : `. The damaged file is kept as ${oneLine(original)}`;
-  return `is repaired, ${how} (saved: ${counts})${kept}`;
+  const lossSummary = lost.length === 0 ? "without any loss" : "with the losses above";
+  const originalNote = original === undefined
+    ? ""
+    : `. The damaged file is kept as ${oneLine(original)}`;
+  return `is repaired, ${lossSummary} (saved: ${counts})${originalNote}`;
 }
 
 function describeLoss(loss: LostData, affected: readonly string[]): string {
@@ -78,7 +80,7 @@ function describeLoss(loss: LostData, affected: readonly string[]): string {
         ? `Lost: ${
           describeRange(loss.after + 1, loss.upTo)
         } and any later changes, which affects all members`
-        : `May be lost: whatever came after message ${loss.after}, which affects all members`;
+        : `May be lost: any changes after message ${loss.after}, which affects all members`;
     case "members": {
       const names = loss.hasUnknown ? [...loss.ids, "an unknown number of members"] : loss.ids;
       return `Lost: the records of ${
@@ -93,6 +95,7 @@ function describeLoss(loss: LostData, affected: readonly string[]): string {
     case "history":
       return "Lost: the history of restores and deletions, if the store had one";
     case "name":
-      return "Lost: the store's name; members may take it for a new store, and miss or repeat messages";
+      return "Lost: the store's name; members may mistake it for a new store, and miss or repeat " +
+        "messages";
   }
 }

@@ -46,10 +46,11 @@ export const command: Command<CoordinatorBackupOptions> = {
   ],
   parser,
   examples: {
-    "coordinator backup monday.db --store group.db": "of a file",
+    "coordinator backup monday.db --store group.db": "back up a file store",
     "coordinator backup monday.db --store nats://10.0.0.1,10.0.0.2,10.0.0.3":
-      "of a replicated store",
-    "coordinator backup monday.db --coordinator 127.0.0.1:5000": "of the store that it uses",
+      "back up a replicated store",
+    "coordinator backup monday.db --coordinator 127.0.0.1:5000":
+      "back up the store that this coordinator uses",
   },
   check({ store, coordinator }) {
     if (store !== undefined && coordinator !== undefined) {

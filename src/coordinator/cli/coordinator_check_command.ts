@@ -52,10 +52,10 @@ export const command: Command<CoordinatorCheckOptions> = {
   examples: {
     "coordinator check group.db": "a file, in use or not",
     "coordinator check --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --json": "a store in JetStream",
-    "coordinator check group.db --repair": "after the coordinator has been stopped",
+    "coordinator check group.db --repair": "repair it, once the coordinator has stopped",
   },
   check({ argument, store, coordinator, repair }) {
-    if ([argument, store, coordinator].filter((one) => one !== undefined).length > 1) {
+    if ([argument, store, coordinator].filter((value) => value !== undefined).length > 1) {
       throw new UsageError("give only one of STORE, --store and --coordinator");
     }
     if (repair && coordinator !== undefined) {

@@ -95,7 +95,7 @@ export const command: Command<CoordinatorOptions> = {
     "coordinator --listen 0.0.0.0:5000 --td 2 --store :memory: --json":
       "for a test, with other machines",
     "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --acknowledge disk":
-      "one of several",
+      "one of several replicas",
   },
   check({ config, listen, td }) {
     if (config !== undefined) return;

@@ -29,7 +29,7 @@ export const command: Command<CoordinatorMigrateOptions> = {
     "coordinator migrate --from group.db --to nats://10.0.0.1,10.0.0.2,10.0.0.3":
       "to three servers",
     "coordinator migrate --from nats://10.0.0.1 --to group.db --fresh":
-      "and back, over the old file",
+      "back to a file, replacing the old one",
   },
   async run(options, terminal) {
     return await (await import("./run_copy.ts")).runMigration(options, terminal);

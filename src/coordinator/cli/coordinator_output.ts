@@ -16,7 +16,7 @@ import type {
 } from "../host/coordinator_events.ts";
 
 /** The JSON value and the text for each membership change. */
-const CHANGES = {
+const MEMBERSHIP_CHANGES = {
   register: ["registered", "is registered"],
   reconnect: ["reconnected", "is online again"],
   disconnect: ["disconnected", "is offline"],
@@ -69,7 +69,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return warn(describeRestore(event.id, event.loss), terminal);
     }
     default: {
-      const [change, text] = CHANGES[event.type];
+      const [change, text] = MEMBERSHIP_CHANGES[event.type];
       terminal.event({ event: "member", id: event.id, change });
       terminal.print(`${event.id} ${text}`);
     }
@@ -77,15 +77,15 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
 }
 
 function describeRestore(id: string | null, { after, upTo }: Loss): string {
-  const how = id === null
+  const cause = id === null
     ? "was restored from a copy"
     : `is an older copy, which lacks messages that ${id} has`;
-  const end = after === 0 ? "before the first message" : `at message ${after}`;
-  const known = describeRange(after + 1, upTo);
-  const lost = upTo > after
-    ? `has lost ${known} and any later ones`
+  const endPosition = after === 0 ? "before the first message" : `at message ${after}`;
+  const lostRange = describeRange(after + 1, upTo);
+  const lossSummary = upTo > after
+    ? `has lost ${lostRange} and any later ones`
     : "has lost any later messages";
-  return `the store ${how}: it ends ${end}, and ${lost}. Members are notified, and the group ` +
+  return `the store ${cause}: it ends ${endPosition}, and ${lossSummary}. Members are notified, and the group ` +
     "continues from this copy";
 }
 
@@ -98,12 +98,12 @@ function warn(reason: string, terminal: Terminal): void {
 export function describeAcknowledgement({ means, servers, why }: Acknowledgement): string {
   if (means === "memory") return "acknowledged messages are in the coordinator's memory only";
   if (servers === undefined) return "acknowledged messages are on disk";
-  const where = servers.length === 1
+  const serverCount = servers.length === 1
     ? "the only server"
     : `${Math.floor(servers.length / 2) + 1} or more of ${servers.length} servers`;
   return means === "disk"
-    ? `acknowledged messages are on disk at ${where}`
-    : `acknowledged messages are at ${where}, where a power cut may lose them: ${why}`;
+    ? `acknowledged messages are on disk at ${serverCount}`
+    : `acknowledged messages are at ${serverCount}, where a power cut may lose them: ${why}`;
 }
 
 /** Prints the durability, as a warning unless messages are on disk. */
@@ -125,11 +125,13 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
     members: status.members.map(memberToJson),
   });
   const { tdMs, lastSeq, kept, rates, members, acknowledgement, leader } = status;
-  const means = acknowledgement === undefined ? "" : `; acknowledged: ${acknowledgement.means}`;
+  const durabilityNote = acknowledgement === undefined
+    ? ""
+    : `; acknowledged: ${acknowledgement.means}`;
   terminal.result(
     `td ${formatSeconds(tdMs)} s; messages: ${lastSeq} so far, ${kept} kept; per second: ` +
       `${formatRate(rates.storedPerSecond)} stored, ` +
-      `${formatRate(rates.deliveredPerSecond)} delivered${means}`,
+      `${formatRate(rates.deliveredPerSecond)} delivered${durabilityNote}`,
   );
   if (acknowledgement?.servers !== undefined) {
     const servers = acknowledgement.servers.map(({ name, state }) => `${name} (${state})`);
@@ -138,8 +140,8 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
       printable(`The coordinator at ${leader} leads; servers: ${servers.join(", ")}`),
     );
   }
-  const refused = describeRefusals(status.refused);
-  if (refused !== null) terminal.result(`Connections ${refused}`);
+  const refusals = describeRefusals(status.refused);
+  if (refusals !== null) terminal.result(`Connections ${refusals}`);
   if (members.length === 0) return terminal.result("No participant is registered");
   terminal.result(formatTable(
     ["member", "state", "address", "connected", "backlog", "in flight", "heard"],

@@ -25,8 +25,8 @@ export interface CopySource extends AsyncDisposable {
   /** Null for a replicated store. */
   readonly path: string | null;
   /**
-   * If the source is known to be an older copy of its store, as a backup is, the highest sequence
-   * number that the store is known to have had. Otherwise null.
+   * Null unless the source is a known older copy of its store, such as a backup. Then it is the
+   * highest sequence number that the original is known to have reached.
    */
   readonly lostUpTo: number | null;
   readonly read: StoreSource;
@@ -41,9 +41,9 @@ export interface SourceOptions {
   readonly terminal: Terminal;
 }
 
-const REPAIR_STREAM = "`mpcomm coordinator check --repair` with this URL";
+const REPAIR_STREAM_HINT = "`mpcomm coordinator check --repair` with this URL";
 
-const NOT_STORED =
+const IN_MEMORY_ERROR =
   "a store in memory can't be copied or checked: only a file or NATS JetStream can";
 
 /** Opens a store. `option` names it in errors, and is undefined for a positional argument. */
@@ -62,7 +62,7 @@ export async function openSource(
         ? `${text}: ${error.message}; ${repairCommand(text)} saves the rest`
         : undefined,
     );
-  if (text === IN_MEMORY) throw wrapError(new Error(NOT_STORED));
+  if (text === IN_MEMORY) throw wrapError(new Error(IN_MEMORY_ERROR));
   try {
     const file = FileSource.open(text, options.mayRun);
     return {
@@ -84,19 +84,19 @@ async function openReplicated(
   { mayRun, signal, terminal }: SourceOptions,
 ): Promise<CopySource> {
   const name = formatNatsUrl(natsLocation);
-  await using undo = new AsyncDisposableStack();
+  await using cleanup = new AsyncDisposableStack();
   const jetStream = await withServerErrors(
     option,
     natsLocation,
     () => JetStream.connect(natsLocation),
   );
-  undo.defer(() => jetStream.close());
+  cleanup.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
   await withServerErrors(option, natsLocation, async () => {
     if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
     if (!mayRun) await refuseIfInUse(store);
   });
-  undo.move();
+  cleanup.move();
   return {
     name,
     path: null,
@@ -111,14 +111,14 @@ async function openReplicated(
         option,
         natsLocation,
         error instanceof DamagedSource
-          ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM} saves the rest`)
+          ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM_HINT} saves the rest`)
           : error,
       ),
     [Symbol.asyncDispose]: () => jetStream.close(),
   };
 }
 
-/** @throws {Unusable} with a transient cause if the store has a live leader. */
+/** @throws {UnusableStoreError} with a transient cause if the store has a live leader. */
 export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
   const reason = await whyInUse(store);
   if (reason !== null) throw new UnusableStoreError(reason, { cause: new TransientError(reason) });
@@ -174,7 +174,7 @@ export async function fetchStoreLocation(
         "--store, and stop the coordinator first if that is a file",
     );
   }
-  if (location === IN_MEMORY) throw new UsageError(`--coordinator: ${NOT_STORED}`);
+  if (location === IN_MEMORY) throw new UsageError(`--coordinator: ${IN_MEMORY_ERROR}`);
   return { ...status, location };
 }
 
@@ -186,6 +186,6 @@ export function matchesStatus(
   { store, lastSeq, history }: StoreHead,
   status: CoordinatorStatus,
 ): boolean {
-  const isSame = store === status.store || history.restores.at(-1)?.store === status.store;
-  return isSame && lastSeq >= status.lastSeq;
+  const isSameStore = store === status.store || history.restores.at(-1)?.store === status.store;
+  return isSameStore && lastSeq >= status.lastSeq;
 }

@@ -48,7 +48,6 @@ export interface TargetOptions {
   readonly signal: AbortSignal;
 }
 
-/** The suffixes of a store's files. */
 const STORE_SUFFIXES = ["", "-wal", "-shm", "-journal", "-marker", "-reserve", "-lock"];
 
 /** Opens the destination store that an option names. */
@@ -65,7 +64,6 @@ export async function openTarget(
   });
 }
 
-/** Opens the destination of a backup. */
 export function openBackupTarget(path: string, source: CopySource, isFresh: boolean): CopyTarget {
   return openFile(undefined, path, source, true, (replaced) => {
     if (replaced.isBackup || isFresh) return;
@@ -73,29 +71,29 @@ export function openBackupTarget(path: string, source: CopySource, isFresh: bool
   });
 }
 
-/** @param allow Throws if the existing file may not be replaced. */
+/** @param checkReplaceable Throws if the existing file must not be replaced. */
 function openFile(
   option: string | undefined,
   path: string,
   source: CopySource,
   isBackup: boolean,
-  allow: (replaced: ReplacedFile) => void,
+  checkReplaceable: (replaced: ReplacedFile) => void,
 ): CopyTarget {
   const wrapError = (error: Error) => inputError(error, option);
   using resources = new DisposableStack();
   let replaced: ReplacedFile;
   try {
     if (path === IN_MEMORY) throw new Error("a copy in memory would be lost immediately");
-    if (source.path !== null && isPartOf(source.path, path)) {
+    if (source.path !== null && isStoreFile(source.path, path)) {
       throw new Error(`${path} belongs to the store that is copied`);
     }
     replaced = resources.use(new ReplacedFile(path));
-    if (replaced.hasContents) allow(replaced);
+    if (replaced.hasContents) checkReplaceable(replaced);
   } catch (error) {
     throw wrapError(error as Error);
   }
   resources.move();
-  let discard = () => {};
+  let discardCopy = () => {};
   return {
     name: path,
     isIncomplete: false,
@@ -105,20 +103,20 @@ function openFile(
         ...options,
         isBackup,
         beforeChange: () => replaced.release(),
-        onTempFile: (given) => discard = given,
+        onTempFile: (discardTempFile) => discardCopy = discardTempFile,
       });
-      // The marker's information is now in the new store's history.
+      // The new store's history now records the loss that the marker file showed.
       if (!isBackup) rmSync(`${realpathSync(path)}-marker`, { force: true });
       return copy;
     },
-    abandon: () => discard(),
+    abandon: () => discardCopy(),
     wrapError,
     [Symbol.asyncDispose]: () => Promise.resolve(replaced[Symbol.dispose]()),
   };
 }
 
-/** Whether `path` refers to one of a store's files, or to a name that one may get. */
-function isPartOf(store: string, path: string): boolean {
+/** Whether `path` is one of the store's files, or a name reserved for one. */
+function isStoreFile(store: string, path: string): boolean {
   const realStore = realpathSync(store);
   const hasFolder = fileIdentity(dirname(path)) !== null;
   const realPath = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
@@ -133,17 +131,17 @@ async function openReplicated(
   { isFresh, signal }: TargetOptions,
 ): Promise<CopyTarget> {
   const name = formatNatsUrl(location);
-  await using undo = new AsyncDisposableStack();
+  await using cleanup = new AsyncDisposableStack();
   const jetStream = await withServerErrors(option, location, () => JetStream.connect(location));
-  undo.defer(() => jetStream.close());
+  cleanup.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
-  const refuseIfOccupied = async () => {
+  const requireReplaceable = async () => {
     if (!isFresh && await store.isUsed()) throw inputError(storeExistsError(name), option);
     await refuseIfInUse(store);
   };
-  await withServerErrors(option, location, refuseIfOccupied);
+  await withServerErrors(option, location, requireReplaceable);
   const replaced = await withServerErrors(option, location, () => store.head());
-  undo.move();
+  cleanup.move();
   let isIncomplete = false;
   return {
     name,
@@ -155,7 +153,7 @@ async function openReplicated(
       const copy = await writeReplicatedStore(jetStream, read, {
         ...options,
         replaced: store,
-        beforeChange: refuseIfOccupied, // A coordinator may have started in the meantime.
+        beforeChange: requireReplaceable, // A coordinator may have started in the meantime.
         onChanged: () => isIncomplete = true,
       });
       isIncomplete = false;

@@ -1,6 +1,7 @@
 /**
- * Starts `mpcomm coordinator` with a replicated store. It waits for the servers, runs every check
- * that could refuse the start, and binds its port. Only then does it delete or create anything.
+ * Starts `mpcomm coordinator` with a replicated store. Startup waits for the servers, runs every
+ * check that could fail, and binds the port. Nothing is deleted or created until all of these have
+ * succeeded.
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
@@ -33,12 +34,12 @@ import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
 import { formatNatsUrl } from "./store_option.ts";
 
 /** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */
-const MONITOR_OFFSET = 4000;
+const MONITOR_PORT_OFFSET = 4000;
 
 const RETRY_MS: Millis = 250;
 
-/** How long the servers may still count one that has just exited. */
-const UNCERTAIN_MS: Millis = 6000;
+/** How long the NATS cluster may still list a server that has just exited. */
+const SERVER_EXIT_DETECTION_MS: Millis = 6000;
 
 /** The options of `mpcomm coordinator` that affect how a replicated store is opened. */
 export interface ReplicaOptions {
@@ -58,7 +59,7 @@ export interface StartupContext {
   readonly check: (acknowledgement: Acknowledgement) => void;
 }
 
-/** Waits for the servers and starts listening. Returns null if it is stopped first. */
+/** Waits for the servers and starts listening. Returns null if `stop` aborts first. */
 export async function openReplica(
   location: NatsLocation,
   options: ReplicaOptions,
@@ -79,29 +80,29 @@ export async function openReplica(
   };
   const jetStream = await withRetries(() => JetStream.connect(location));
   if (jetStream === null) return null;
-  await using undo = new AsyncDisposableStack();
-  undo.defer(() => jetStream.close());
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(() => jetStream.close());
   const monitors = options.monitor ?? defaultMonitors(location);
   const needsDisk = options.acknowledge === "disk";
-  const findAndCheck = async (
-    find: typeof findAcknowledgement,
+  const detectAndCheckDurability = async (
+    detect: typeof findAcknowledgement,
   ): Promise<Acknowledgement | null> => {
-    let found = await withRetries(() => find(jetStream, monitors));
-    const end = performance.now() + (needsDisk ? UNCERTAIN_MS : 0);
-    while (found !== null && isUncertain(found) && performance.now() < end) {
+    let detected = await withRetries(() => detect(jetStream, monitors));
+    const deadline = performance.now() + (needsDisk ? SERVER_EXIT_DETECTION_MS : 0);
+    while (detected !== null && isUncertain(detected) && performance.now() < deadline) {
       await pause(RETRY_MS, stop);
-      found = await withRetries(() => find(jetStream, monitors));
+      detected = await withRetries(() => detect(jetStream, monitors));
     }
-    if (found !== null) check(found);
-    return found;
+    if (detected !== null) check(detected);
+    return detected;
   };
 
-  const isNew = await withRetries(() => inspect(jetStream, options.fresh));
+  const isNew = await withRetries(() => validateStore(jetStream, options.fresh));
   if (isNew === null) return null;
   // Every stream guarantees at least `majority`, so only `disk` needs a prediction.
   let acknowledgement: Acknowledgement | null = { means: "majority" };
-  if (!isNew) acknowledgement = await findAndCheck(findAcknowledgement);
-  else if (needsDisk) acknowledgement = await findAndCheck(predictAcknowledgement);
+  if (!isNew) acknowledgement = await detectAndCheckDurability(findAcknowledgement);
+  else if (needsDisk) acknowledgement = await detectAndCheckDurability(predictAcknowledgement);
   if (acknowledgement === null) return null;
   const isLocal = location.servers.every(({ host }) => isLoopback(host));
   if (authenticator.seal !== null && !jetStream.isEncrypted && !isLocal) {
@@ -119,32 +120,35 @@ export async function openReplica(
     authenticator,
     onEvent,
   });
-  undo.defer(() => host.close());
+  cleanup.defer(() => host.close());
 
   if (options.fresh) {
     await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
   }
   await withRetries(() => jetStream.create());
-  if (isNew) acknowledgement = await findAndCheck(findAcknowledgement);
+  if (isNew) acknowledgement = await detectAndCheckDurability(findAcknowledgement);
   const stream = await withRetries(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;
   for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
   host.acknowledgement = acknowledgement;
-  undo.move();
+  cleanup.move();
   return host;
 }
 
-/** Refuses an unusable store without changing anything. Returns whether its stream will be new. */
-async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean> {
+/**
+ * Throws if the store is unusable, without changing it. Returns whether a new stream will be
+ * created.
+ */
+async function validateStore(jetStream: JetStream, isFresh: boolean): Promise<boolean> {
   const { stream } = await jetStream.admin.inspect();
-  const unsafe = jetStream.admin.unsafeSettings();
+  const unsafeSettings = jetStream.admin.unsafeSettings();
   if (isFresh) await refuseIfInUse(jetStream);
-  else if (unsafe !== null) throw new UnusableStoreError(unsafe);
+  else if (unsafeSettings !== null) throw new UnusableStoreError(unsafeSettings);
   await jetStream.requirePingAccess();
   return isFresh || stream === null;
 }
 
-/** Returns advice if the store wouldn't recover from being full. */
+/** Returns warnings about settings that would keep a full store from recovering. */
 function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowledgement): string[] {
   if (stream === null) return [];
   const { config } = stream;
@@ -197,22 +201,24 @@ async function refuseIfInUse(jetStream: JetStream): Promise<void> {
 }
 
 function defaultMonitors({ servers }: NatsLocation): Address[] {
-  return servers.map(({ host, port }) => ({ host, port: port + MONITOR_OFFSET }))
+  return servers.map(({ host, port }) => ({ host, port: port + MONITOR_PORT_OFFSET }))
     .filter(({ port }) => port < 2 ** 16);
 }
 
 /**
  * Returns the address at which other coordinators reach this one.
  *
- * @param seen This machine's address as a server sees it.
+ * @param observedHost This machine's address as a NATS server sees it.
  */
 function chooseAdvertisedAddress(
   listening: Address,
-  given: Address | undefined,
-  seen = "",
+  configuredAddress: Address | undefined,
+  observedHost = "",
 ): Address {
-  if (given !== undefined) return advertisedAddress(listening, given);
+  if (configuredAddress !== undefined) return advertisedAddress(listening, configuredAddress);
   if (!isUnspecified(listening.host)) return listening;
-  const host = seen !== "" && !isLoopback(seen) ? seen : externalHosts()[0] ?? "127.0.0.1";
+  const host = observedHost !== "" && !isLoopback(observedHost)
+    ? observedHost
+    : externalHosts()[0] ?? "127.0.0.1";
   return { host, port: listening.port };
 }

@@ -27,7 +27,6 @@ import { fetchStoreLocation, matchesStatus, refuseIfInUse } from "./copy_sources
 import { withServerErrors } from "./open_replica.ts";
 import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
-/** The options of `mpcomm coordinator check`. */
 export interface CoordinatorCheckOptions extends SecretOptions, OutputOptions {
   readonly argument?: string | undefined;
   readonly store?: string | undefined;
@@ -63,7 +62,7 @@ export async function runCheck(
       );
     }
     reportCheck(terminal, location === null ? text : formatNatsUrl(location), outcome);
-    return exitCodeFor(outcome);
+    return toExitCode(outcome);
   } catch (error) {
     if (!signals.stop.aborted) throw error;
     terminal.warn("stopped; nothing has changed");
@@ -73,7 +72,7 @@ export async function runCheck(
   }
 }
 
-function exitCodeFor({ result, findings }: CheckOutcome): number {
+function toExitCode({ result, findings }: CheckOutcome): number {
   if (result === "damaged") return EXIT_USAGE;
   return findings.lost.length === 0 ? EXIT_SUCCESS : EXIT_VIOLATED;
 }

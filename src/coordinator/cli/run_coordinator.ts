@@ -45,7 +45,6 @@ import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
 import { removeMember } from "./run_status.ts";
 import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
-/** The options of `mpcomm coordinator`. */
 export interface CoordinatorOptions
   extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
   readonly config?: string | undefined;
@@ -54,7 +53,7 @@ export interface CoordinatorOptions
   readonly store: string;
 }
 
-const COMMANDS = "Commands: status, remove ID (a member that won't come back), help, quit";
+const COMMAND_HELP = "Commands: status, remove ID (a member that won't come back), help, quit";
 
 /** Runs the coordinator until it is stopped, and returns the exit code. */
 export async function runCoordinator(
@@ -67,7 +66,7 @@ export async function runCoordinator(
   const natsLocation = parseNatsUrl("--store", options.store);
   const authenticator = await createAuthenticator(options, terminal);
   const check = (acknowledgement: Acknowledgement) => requireDurability(options, acknowledgement);
-  const failed = Promise.withResolvers<never>();
+  const fatalError = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
   const onEvent = (event: CoordinatorEvent) => {
     if (event.type === "store") storeFailure = event.failure;
@@ -76,22 +75,22 @@ export async function runCoordinator(
       if (event.type === "acknowledgement") check(event.acknowledgement);
     } catch (error) {
       // Not a usage error, because the same options were accepted at the start.
-      failed.reject(new Error((error as Error).message, { cause: error }));
+      fatalError.reject(new Error((error as Error).message, { cause: error }));
     }
   };
   const context = { config, authenticator, terminal, stop: signals.stop, onEvent, check };
   const host = natsLocation === null
-    ? await openFile(options, context)
+    ? await listenWithFileStore(options, context)
     : await (await import("./open_replica.ts")).openReplica(natsLocation, options, context);
   if (host === null) return signals.exitCode(0);
   try {
     const store = natsLocation === null ? options.store : formatNatsUrl(natsLocation);
     printStartup(host, store, config, options.advertise, terminal);
     warnIfExposed(host.address.host, authenticator, terminal);
-    if ("begin" in host) host.begin();
+    if (!(host instanceof CoordinatorHost)) host.begin();
     serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
     const quit = runCommands(host, authenticator, terminal, signals.stop);
-    await Promise.race([signals.untilStopped(), quit, host.failed, failed.promise]);
+    await Promise.race([signals.untilStopped(), quit, host.failed, fatalError.promise]);
   } finally {
     await host.close();
   }
@@ -105,18 +104,18 @@ export async function runCoordinator(
 async function resolveConfig(
   { config, listen, td }: CoordinatorOptions,
 ): Promise<CoordinatorConfig> {
-  let fromFile: CoordinatorConfig | undefined;
+  let fileConfig: CoordinatorConfig | undefined;
   try {
-    if (config !== undefined) fromFile = await loadCoordinatorConfig(config);
+    if (config !== undefined) fileConfig = await loadCoordinatorConfig(config);
   } catch (error) {
     throw inputError(error);
   }
-  return { listen: (listen ?? fromFile?.listen)!, tdMs: (td ?? fromFile?.tdMs)! };
+  return { listen: (listen ?? fileConfig?.listen)!, tdMs: (td ?? fileConfig?.tdMs)! };
 }
 
 /**
  * @throws {UsageError} if the durability of acknowledgements is lower than requested.
- * @throws {Error} if it is unknown, because a server's monitoring endpoint doesn't answer.
+ * @throws {Error} if the durability is unknown because a monitoring endpoint is unreachable.
  */
 function requireDurability(
   { acknowledge }: CoordinatorOptions,
@@ -127,12 +126,12 @@ function requireDurability(
   const message = `--acknowledge: ${acknowledge} was asked for, but ${
     describeAcknowledgement(acknowledgement)
   }`;
-  const isKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??
+  const isDurabilityKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??
     true;
-  throw isKnown ? new UsageError(message) : new Error(message);
+  throw isDurabilityKnown ? new UsageError(message) : new Error(message);
 }
 
-async function openFile(
+async function listenWithFileStore(
   { store, fresh, monitor }: CoordinatorOptions,
   { config: { listen, tdMs }, authenticator, onEvent, check }: StartupContext,
 ): Promise<CoordinatorHost> {
@@ -140,7 +139,7 @@ async function openFile(
     throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
   }
   if (store === IN_MEMORY) check({ means: "memory" });
-  const log = () => {
+  const openLog = () => {
     try {
       return SqliteMessageLog.open(store, { fresh });
     } catch (error) {
@@ -148,7 +147,13 @@ async function openFile(
     }
   };
   const location = store === IN_MEMORY ? store : resolve(store);
-  return await CoordinatorHost.listen(listen, { tdMs, log, location, authenticator, onEvent });
+  return await CoordinatorHost.listen(listen, {
+    tdMs,
+    log: openLog,
+    location,
+    authenticator,
+    onEvent,
+  });
 }
 
 function printStartup(
@@ -203,7 +208,7 @@ async function runCommands(
       if (command === "quit") return;
       try {
         if (command === "status") reportStatus(await fetchStatus(host, authenticator), terminal);
-        else if (command === "help") terminal.notice(COMMANDS);
+        else if (command === "help") terminal.notice(COMMAND_HELP);
         else if (id !== undefined) {
           await removeMember(localAddress(host.address), id, authenticator, terminal);
         } else if (command !== "") {

@@ -15,7 +15,6 @@ import { type CopySource, openSource, openSourceOfCoordinator } from "./copy_sou
 import { type CopyTarget, openBackupTarget, openTarget } from "./copy_targets.ts";
 import { DEFAULT_STORE, parseNatsUrl } from "./store_option.ts";
 
-/** The options of `mpcomm coordinator backup`. */
 export interface CoordinatorBackupOptions extends SecretOptions, OutputOptions {
   readonly file: string;
   readonly store?: string | undefined;
@@ -23,14 +22,12 @@ export interface CoordinatorBackupOptions extends SecretOptions, OutputOptions {
   readonly fresh: boolean;
 }
 
-/** The options of `mpcomm coordinator restore`. */
 export interface CoordinatorRestoreOptions extends OutputOptions {
   readonly file: string;
   readonly store: string;
   readonly fresh: boolean;
 }
 
-/** The options of `mpcomm coordinator migrate`. */
 export interface CoordinatorMigrateOptions extends OutputOptions {
   readonly from: string;
   readonly to: string;
@@ -38,7 +35,7 @@ export interface CoordinatorMigrateOptions extends OutputOptions {
 }
 
 /** The source and target of one command. */
-interface Plan {
+interface CopyPlan {
   readonly command: "backup" | "restore" | "migrate";
   openSource(signal: AbortSignal): Promise<CopySource>;
   openTarget(source: CopySource, signal: AbortSignal): Promise<CopyTarget>;
@@ -101,7 +98,7 @@ function requireFile(path: string): void {
   throw new UsageError("a backup is a file: give the URL to --store");
 }
 
-async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
+async function runPlan(plan: CopyPlan, terminal: Terminal): Promise<number> {
   let target: CopyTarget | undefined;
   using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
   using _fileSizeLimit = surviveFileSizeLimit();
@@ -110,7 +107,7 @@ async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
     const source = resources.use(await plan.openSource(signals.stop));
     target = resources.use(await plan.openTarget(source, signals.stop));
     const copy = await copyBetween(source, target, plan, signals.stop, terminal);
-    report(plan, source, target, copy, terminal);
+    reportCopy(plan, source, target, copy, terminal);
     return 0;
   } catch (error) {
     if (target?.isIncomplete) {
@@ -122,18 +119,18 @@ async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
   }
 }
 
-/** A copy, and whether it was recorded as a restore. */
-interface Outcome extends CopyResult {
+/** A finished copy, and whether it was recorded as a restore. */
+interface CopyOutcome extends CopyResult {
   readonly isRestore: boolean;
 }
 
 async function copyBetween(
   source: CopySource,
   target: CopyTarget,
-  { command }: Plan,
+  { command }: CopyPlan,
   signal: AbortSignal,
   terminal: Terminal,
-): Promise<Outcome> {
+): Promise<CopyOutcome> {
   let isRestore = false;
   try {
     const copy = await target.write(async (sink) => {
@@ -157,11 +154,11 @@ async function copyBetween(
   }
 }
 
-function report(
-  plan: Plan,
+function reportCopy(
+  plan: CopyPlan,
   source: CopySource,
   target: CopyTarget,
-  outcome: Outcome,
+  outcome: CopyOutcome,
   terminal: Terminal,
 ) {
   const { state: { store, lastSeq, members, history }, messages, answers, isRestore } = outcome;

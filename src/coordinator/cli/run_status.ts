@@ -12,7 +12,6 @@ import type { MemberId } from "../../persistent/protocol/messages.ts";
 import { reportStatus } from "./coordinator_output.ts";
 import { watchStatus } from "./watch_status.ts";
 
-/** The options of `mpcomm coordinator status`. */
 export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
   readonly coordinator: readonly Address[];
   readonly watch: boolean;
@@ -30,19 +29,18 @@ export async function removeMember(
   const reply = await new CoordinatorClient(coordinator, authenticator)
     .send({ type: "deregister", request, id }, { timeoutMs: totalTimeoutMs(coordinator) });
   if (reply.type === "ok") return true;
-  terminal.error(reply.reason.replace(/: register first$/, ""));
+  // The coordinator's reason advises registering, which makes no sense for a removal.
+  terminal.error(reply.standing === "unknown" ? `${id} is not registered` : reply.reason);
   return false;
 }
 
-/** The timeout per coordinator. */
-const TIMEOUT_MS = 3000;
+const TIMEOUT_PER_COORDINATOR_MS = 3000;
 
-/** The default polling interval of `--watch`. */
-const INTERVAL_MS = 1000;
+const DEFAULT_WATCH_INTERVAL_MS = 1000;
 
 /** Returns a timeout that allows each of these coordinators to be tried. */
 export function totalTimeoutMs(coordinators: Coordinators): number {
-  return TIMEOUT_MS * [coordinators].flat().length;
+  return TIMEOUT_PER_COORDINATOR_MS * [coordinators].flat().length;
 }
 
 /** Prints a coordinator's status, and returns the exit code. */
@@ -55,7 +53,7 @@ export async function runCoordinatorStatus(
   const timeoutMs = totalTimeoutMs(options.coordinator);
   if (options.watch) {
     const fetchStatus = (signal: AbortSignal) => client.status({ timeoutMs, isOnce: true, signal });
-    return await watchStatus(fetchStatus, options.interval ?? INTERVAL_MS, terminal);
+    return await watchStatus(fetchStatus, options.interval ?? DEFAULT_WATCH_INTERVAL_MS, terminal);
   }
   reportStatus(await client.status({ timeoutMs }), terminal);
   return 0;

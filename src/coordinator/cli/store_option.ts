@@ -9,13 +9,12 @@ import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts";
 
 /** Looks up an environment variable. Returns undefined if it is empty or unset. */
-type Variables = (name: string) => string | undefined;
+type EnvLookup = (name: string) => string | undefined;
 
 export const DEFAULT_STORE = "coordinator.db";
 
-/** The default port and group name. */
 const DEFAULT_NATS_PORT = 4222;
-const DEFAULT_NAME = "mpcomm";
+const DEFAULT_GROUP_NAME = "mpcomm";
 
 const SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
 
@@ -37,7 +36,7 @@ export function storeLocation(): ValueParser<"sync", string> {
 export function parseNatsUrl(
   option: string,
   text: string,
-  variable: Variables = (name) => Deno.env.get(name) || undefined,
+  getEnv: EnvLookup = (name) => Deno.env.get(name) || undefined,
 ): NatsLocation | null {
   const scheme = SCHEME.exec(text)?.[1]?.toLowerCase();
   if (scheme === undefined && !/^nats:/i.test(text)) return null;
@@ -47,20 +46,20 @@ export function parseNatsUrl(
     }
     let login: string | undefined;
     // A password may contain commas and slashes, so extract it first.
-    const rest = text.replace(
+    const urlWithoutLogin = text.replace(
       /(^|,)\s*(?:nats|tls):\/\/(?:((?:(?!:\/\/).)*)@)?/gi,
-      (_, comma, own) => {
-        login ??= own;
+      (_, comma, serverLogin) => {
+        login ??= serverLogin;
         return comma;
       },
     );
-    const [hosts = "", name = ""] = rest.replace(/\/(?=,)/g, "").split(/\/(.*)/s);
+    const [hosts = "", name = ""] = urlWithoutLogin.replace(/\/(?=,)/g, "").split(/\/(.*)/s);
     return {
       servers: hosts.split(",").map((host, index) => parseServer(host.trim(), index)),
-      name: parseName(name.replace(/\/$/, "")),
+      name: parseGroupName(name.replace(/\/$/, "")),
       isTls: scheme === "tls",
-      isTlsFirst: parseSwitch("NATS_TLS_FIRST", variable),
-      ...parseLogin(login, variable),
+      isTlsFirst: parseBooleanVariable("NATS_TLS_FIRST", getEnv),
+      ...parseLogin(login, getEnv),
     };
   } catch (error) {
     throw inputError(error, option);
@@ -69,11 +68,11 @@ export function parseNatsUrl(
 
 /** Formats the URL without credentials. */
 export function formatNatsUrl({ servers, name, isTls }: NatsLocation): string {
-  const path = name === DEFAULT_NAME ? "" : `/${name}`;
+  const path = name === DEFAULT_GROUP_NAME ? "" : `/${name}`;
   return `${isTls ? "tls" : "nats"}://${servers.map(formatAddress).join(",")}${path}`;
 }
 
-/** A login without its `@` looks like a server, so errors don't quote the text. */
+/** Errors don't quote the text, since it may be a password whose `@` was forgotten. */
 function parseServer(text: string, index: number): Address {
   if (text === "") {
     throw new SyntaxError("a server is missing: expected nats://HOST:PORT,HOST:PORT");
@@ -82,52 +81,52 @@ function parseServer(text: string, index: number): Address {
   try {
     return parseAddress(/:[^\]]*$/.test(text) ? text : `${text}:${DEFAULT_NATS_PORT}`, 1);
   } catch (error) {
-    const fault = /has no port from [^:]*/.exec((error as Error).message)?.[0] ?? "is malformed";
+    const problem = /has no port from [^:]*/.exec((error as Error).message)?.[0] ?? "is malformed";
     throw new SyntaxError(
-      `server ${index + 1} of the URL ${fault}: expected nats://[USER:PASSWORD@]HOST:PORT`,
+      `server ${index + 1} of the URL ${problem}: expected nats://[USER:PASSWORD@]HOST:PORT`,
     );
   }
 }
 
-function parseName(text: string): string {
-  if (/^[\w-]{0,64}$/.test(text)) return text || DEFAULT_NAME;
+function parseGroupName(text: string): string {
+  if (/^[\w-]{0,64}$/.test(text)) return text || DEFAULT_GROUP_NAME;
   throw new SyntaxError(
     "the end of the URL isn't a valid group name: use up to 64 letters, digits, - and _",
   );
 }
 
-function parseSwitch(name: string, variable: Variables): boolean {
-  const value = variable(name)?.trim() ?? "false";
+function parseBooleanVariable(name: string, getEnv: EnvLookup): boolean {
+  const value = getEnv(name)?.trim() ?? "false";
   if (/^(?:true|yes|on|1)$/i.test(value)) return true;
   if (/^(?:false|no|off|0)$/i.test(value)) return false;
   throw new SyntaxError(`${name} must be true or false`);
 }
 
 /** A login in the URL overrides the variables for the user, password and token. */
-function parseLogin(login: string | undefined, variable: Variables): NatsLogin {
+function parseLogin(login: string | undefined, getEnv: EnvLookup): NatsLogin {
   const files = (...names: FileVariable[]) =>
-    Object.fromEntries(names.map((name) => [name, variable(name)]).filter(([, path]) => path));
-  const refuseBoth = (one: string, other: string) => {
-    if (variable(one) && variable(other)) {
-      throw new SyntaxError(`both ${one} and ${other} are set: unset one of them`);
+    Object.fromEntries(names.map((name) => [name, getEnv(name)]).filter(([, path]) => path));
+  const requireExclusive = (first: string, second: string) => {
+    if (getEnv(first) && getEnv(second)) {
+      throw new SyntaxError(`both ${first} and ${second} are set: unset one of them`);
     }
   };
-  refuseBoth("NATS_CREDS", "NATS_NKEY");
-  const keys = files("NATS_CREDS", "NATS_NKEY", "NATS_CERT", "NATS_KEY", "NATS_CA");
+  requireExclusive("NATS_CREDS", "NATS_NKEY");
+  const keyFiles = files("NATS_CREDS", "NATS_NKEY", "NATS_CERT", "NATS_KEY", "NATS_CA");
   if (login !== undefined) {
     const [user, pass] = login.split(/:(.*)/s).map((part) =>
       part.replace(/(?:%[\da-f]{2})+/gi, decodeURIComponent)
     );
-    return pass === undefined ? { token: user, files: keys } : { user, pass, files: keys };
+    return pass === undefined ? { token: user, files: keyFiles } : { user, pass, files: keyFiles };
   }
-  refuseBoth("NATS_PASSWORD", "NATS_PASSWORD_FILE");
-  refuseBoth("NATS_TOKEN", "NATS_TOKEN_FILE");
-  const user = variable("NATS_USER");
-  const pass = variable("NATS_PASSWORD");
-  const token = variable("NATS_TOKEN");
-  if (user === undefined && variable("NATS_PASSWORD_FILE")) {
+  requireExclusive("NATS_PASSWORD", "NATS_PASSWORD_FILE");
+  requireExclusive("NATS_TOKEN", "NATS_TOKEN_FILE");
+  const user = getEnv("NATS_USER");
+  const pass = getEnv("NATS_PASSWORD");
+  const token = getEnv("NATS_TOKEN");
+  if (user === undefined && getEnv("NATS_PASSWORD_FILE")) {
     throw new SyntaxError("NATS_PASSWORD_FILE is set, but NATS_USER isn't");
   }
-  const secrets = files("NATS_PASSWORD_FILE", "NATS_TOKEN_FILE");
-  return { user, pass, token, files: { ...keys, ...secrets } };
+  const secretFiles = files("NATS_PASSWORD_FILE", "NATS_TOKEN_FILE");
+  return { user, pass, token, files: { ...keyFiles, ...secretFiles } };
 }

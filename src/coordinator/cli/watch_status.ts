@@ -10,7 +10,7 @@ import { pause } from "../../os/pause.ts";
 import type { CoordinatorStatus } from "../host/coordinator_events.ts";
 import { reportStatus } from "./coordinator_output.ts";
 
-interface View extends Disposable {
+interface StatusView extends Disposable {
   show(status: CoordinatorStatus): void;
   /** Reports that a poll got no answer. */
   showFailure(reason: string): void;
@@ -32,22 +32,22 @@ export async function watchStatus(
     ? new LiveView(terminal)
     : new AppendingView(terminal);
   while (!stop.aborted) {
-    const nextAt = performance.now() + intervalMs;
+    const nextPollAt = performance.now() + intervalMs;
     const answer = await fetchStatus(stop).catch((error: Error) => error.message);
     if (stop.aborted) break;
     if (typeof answer === "string") view.showFailure(answer);
     else view.show(answer);
     await terminal.waitForRoom(stop);
-    await pause(nextAt - performance.now(), stop);
+    await pause(nextPollAt - performance.now(), stop);
   }
   return signals.exitCode(0);
 }
 
 /** Redraws the status on a terminal. The last status stays visible while no coordinator answers. */
-class LiveView implements View {
+class LiveView implements StatusView {
   readonly #terminal: Terminal;
   readonly #panel: LivePanel;
-  #latest = "";
+  #latestStatusText = "";
 
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
@@ -56,14 +56,14 @@ class LiveView implements View {
 
   show(status: CoordinatorStatus): void {
     const text = captureOutput((page) => reportStatus(status, page), this.#terminal);
-    this.#latest = `${this.#terminal.dim(timeNow())}\n${text}`;
-    this.#panel.show(this.#latest);
+    this.#latestStatusText = `${this.#terminal.dim(formatCurrentTime())}\n${text}`;
+    this.#panel.show(this.#latestStatusText);
   }
 
   showFailure(reason: string): void {
     const { red, width } = this.#terminal;
     const lines = wrapWords(`${oneLine(reason)}; trying again`, 0, width).split("\n");
-    this.#panel.show(`${lines.map((line) => red(line)).join("\n")}\n${this.#latest}`);
+    this.#panel.show(`${lines.map((line) => red(line)).join("\n")}\n${this.#latestStatusText}`);
   }
 
   [Symbol.dispose](): void {
@@ -72,7 +72,7 @@ class LiveView implements View {
 }
 
 /** Appends each status, for pipes and programs. An outage is reported once. */
-class AppendingView implements View {
+class AppendingView implements StatusView {
   readonly #terminal: Terminal;
   #isUnreachable = false;
 
@@ -83,7 +83,7 @@ class AppendingView implements View {
   show(status: CoordinatorStatus): void {
     if (this.#isUnreachable) this.#terminal.notice("The coordinator answers now");
     this.#isUnreachable = false;
-    this.#terminal.result(timeNow());
+    this.#terminal.result(formatCurrentTime());
     reportStatus(status, this.#terminal);
     this.#terminal.result("");
   }
@@ -96,10 +96,10 @@ class AppendingView implements View {
   }
 
   [Symbol.dispose](): void {
-    // Everything is printed already.
+    // Nothing to clean up.
   }
 }
 
-function timeNow(): string {
+function formatCurrentTime(): string {
   return new Date().toISOString().replace(/\.\d+/, "");
 }

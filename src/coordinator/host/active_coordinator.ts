@@ -1,8 +1,9 @@
 /**
- * Runs the coordinator protocol on real sockets. With a file store it lives as long as the process;
- * with a replicated store, for one term as leader.
+ * Runs the coordinator protocol on real sockets. With a file store, an instance lives as long as
+ * the process; with a replicated store, for one term as leader.
  *
- * Each turn is one transaction: it commits, then replies, then delivers.
+ * Input is handled in batches, called turns. Each turn is one transaction: the coordinator commits,
+ * then replies, then delivers.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -29,7 +30,7 @@ import { peekReceive, RequestConnections, type RequestHandler } from "./request_
 export const PUSH_OPTIONS = {
   /** More messages than arrive during one acknowledgement round trip. */
   windowMessages: 4096,
-  /** Longer than a member needs to log one push. */
+  /** Longer than a member needs to log one batch of messages. */
   pushPauseMs: 1,
   busyPauseTimes: 5,
   /** A page is one frame. Members up to four windows behind are served from memory. */
@@ -60,7 +61,6 @@ export interface ActiveCoordinatorOptions<Core> {
   ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
   /** Calls `onConfirmed` once no other coordinator can have newer state. */
   confirm(core: Core, onConfirmed: () => void): void;
-  /** Returns the reason to report if the confirmation times out. */
   whyUnconfirmed?(): string;
   /** Returns the store-specific fields of the status. */
   describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
@@ -77,7 +77,7 @@ interface Sample {
 
 /** The minimum sampling interval and the number of samples. Rates cover the last five seconds. */
 const SAMPLE_INTERVAL_MS = 1000;
-const SAMPLES = 5;
+const MAX_SAMPLES = 5;
 
 /** Measures the rate of a monotonic counter. */
 class RateMeter {
@@ -91,13 +91,13 @@ class RateMeter {
   /** Takes a sample if the latest one is old enough. Call it about once per second. */
   sample(at: number, count: number): void {
     if (at - this.#samples.at(-1)!.at < SAMPLE_INTERVAL_MS) return;
-    this.#samples = [...this.#samples.slice(1 - SAMPLES), { at, count }];
+    this.#samples = [...this.#samples.slice(1 - MAX_SAMPLES), { at, count }];
   }
 
   /** The rate since the oldest sample. */
   perSecond(at: number, count: number): number {
-    const { at: from, count: before } = this.#samples[0]!;
-    return at > from ? ((count - before) / (at - from)) * 1000 : 0;
+    const { at: oldestAt, count: oldestCount } = this.#samples[0]!;
+    return at > oldestAt ? ((count - oldestCount) / (at - oldestAt)) * 1000 : 0;
   }
 }
 
@@ -109,18 +109,14 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   readonly #links: DeliveryConnections;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #startedAt: Millis;
-  readonly #stored: RateMeter;
-  readonly #delivered: RateMeter;
+  readonly #storeRate: RateMeter;
+  readonly #deliveryRate: RateMeter;
   /** Members that have been reported as lost and haven't reconnected yet. */
-  readonly #lost = new Set<MemberId>();
-  /** The pending `status` requests. */
-  readonly #pendingStatus = new Set<(status: null) => void>();
-  /**
-   * The store's name after the last turn, and the first member that may have revealed a restore
-   * since.
-   */
-  #store: string;
-  #restoreWitness: MemberId | undefined;
+  readonly #lostMembers = new Set<MemberId>();
+  readonly #pendingStatusRequests = new Set<(status: null) => void>();
+  /** The store's name after the last turn. A restore changes the name. */
+  #storeName: string;
+  #restoreDetectedBy: MemberId | undefined;
   /** The arrival time of the requests in the current read. Null between reads. */
   #readAt: Millis | null = null;
   #requestsInTurn = 0;
@@ -132,22 +128,22 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     this.#options = options;
     this.#links = new DeliveryConnections(this, options.authenticator);
     this.core = options.createCore(this);
-    this.#store = this.#log.store;
+    this.#storeName = this.#log.store;
     this.#startedAt = options.now();
-    this.#stored = new RateMeter(this.#startedAt, this.#log.lastSeq);
-    this.#delivered = new RateMeter(this.#startedAt, 0);
+    this.#storeRate = new RateMeter(this.#startedAt, this.#log.lastSeq);
+    this.#deliveryRate = new RateMeter(this.#startedAt, 0);
   }
 
   /**
    * Serves a request or delivery connection until it closes.
    *
-   * @param first Frames that have already been received.
+   * @param initialFrames Frames that have already been received.
    */
-  async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
-    first ??= await connection.receiveFrames();
-    if (first === undefined || this.#isClosed) return;
-    const receive = peekReceive(connection, first);
-    if (receive === null) await this.#clients.serve(connection, first);
+  async serve(connection: TcpConnection, initialFrames?: Uint8Array): Promise<void> {
+    initialFrames ??= await connection.receiveFrames();
+    if (initialFrames === undefined || this.#isClosed) return;
+    const receive = peekReceive(connection, initialFrames);
+    if (receive === null) await this.#clients.serve(connection, initialFrames);
     else await this.#links.accept(connection, receive);
   }
 
@@ -163,8 +159,8 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
       kept,
       uptimeMs: Math.round(now - this.#startedAt),
       rates: {
-        storedPerSecond: this.#stored.perSecond(now, lastSeq),
-        deliveredPerSecond: this.#delivered.perSecond(now, this.core.delivered),
+        storedPerSecond: this.#storeRate.perSecond(now, lastSeq),
+        deliveredPerSecond: this.#deliveryRate.perSecond(now, this.core.delivered),
       },
       members: this.core.members(now),
       refused: authenticator?.refused,
@@ -179,7 +175,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     this.#isClosed = true;
     this.#timer.stop();
     this.#clients.flush();
-    for (const answer of this.#pendingStatus) answer(null);
+    for (const answer of this.#pendingStatusRequests) answer(null);
     await Promise.all([this.#clients.close(), this.#links.close()]);
   }
 
@@ -192,7 +188,7 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
   request(connection: number, request: Request): void {
     this.#requestsInTurn++;
     if (startsSession(request) && request.position !== undefined) {
-      this.#restoreWitness ??= request.id;
+      this.#restoreDetectedBy ??= request.id;
     }
     this.core.request(connection, request, this.#readAt ??= this.#options.now());
   }
@@ -209,13 +205,13 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | string | null>();
     const timer = whyUnconfirmed &&
       setTimeout(() => resolve(whyUnconfirmed()), CONFIRMATION_TIMEOUT_MS);
-    this.#pendingStatus.add(resolve);
+    this.#pendingStatusRequests.add(resolve);
     this.endTurn(); // Commit first, so that the status reports only durable state.
     confirm(this.core, () => resolve(this.status()));
     this.wake();
     const answer = await promise;
     clearTimeout(timer);
-    this.#pendingStatus.delete(resolve);
+    this.#pendingStatusRequests.delete(resolve);
     return answer;
   }
 
@@ -239,8 +235,8 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     at?: number,
     diverged?: LogPosition,
   ): void {
-    this.#lost.delete(id);
-    if (diverged !== undefined || logged > this.#log.lastSeq) this.#restoreWitness ??= id;
+    this.#lostMembers.delete(id);
+    if (diverged !== undefined || logged > this.#log.lastSeq) this.#restoreDetectedBy ??= id;
     this.#options.onEvent({ type: "connected", id });
     this.core.linkOpened(link, id, session, logged, this.#options.now(), at, diverged);
     this.wake();
@@ -286,9 +282,9 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     this.#links.deliver(link, messages);
   }
 
-  closeLink(link: number, why: LinkCloseReason): void {
-    const id = this.#links.closeLink(link, why);
-    if (why === "invalid") this.#restoreWitness ??= id;
+  closeLink(link: number, reason: LinkCloseReason): void {
+    const id = this.#links.closeLink(link, reason);
+    if (reason === "invalid") this.#restoreDetectedBy ??= id;
   }
 
   // --- turns
@@ -331,21 +327,23 @@ export class ActiveCoordinator<Core extends CoordinatorCore>
     const { deadline } = this.core;
     if (deadline === Infinity) return; // The turn is still waiting for the servers.
     const { store, history } = this.#log;
-    const loss = store === this.#store ? undefined : history.restores.at(-1);
-    if (loss) this.#options.onEvent({ type: "restored", id: this.#restoreWitness ?? null, loss });
-    this.#store = store;
-    this.#restoreWitness = undefined;
+    const loss = store === this.#storeName ? undefined : history.restores.at(-1);
+    if (loss) {
+      this.#options.onEvent({ type: "restored", id: this.#restoreDetectedBy ?? null, loss });
+    }
+    this.#storeName = store;
+    this.#restoreDetectedBy = undefined;
     const now = this.#options.now();
     if (deadline <= now) this.wake();
     else this.#timer.set(Math.max(deadline, now + 1), now);
-    this.#stored.sample(now, this.#log.lastSeq);
-    this.#delivered.sample(now, this.core.delivered);
+    this.#storeRate.sample(now, this.#log.lastSeq);
+    this.#deliveryRate.sample(now, this.core.delivered);
   }
 
   /** Reports a lost member once, however many attempts fail. */
   #reportLost(event: CoordinatorEvent & { readonly type: "lost" }): void {
-    if (this.#lost.has(event.id)) return;
-    this.#lost.add(event.id);
+    if (this.#lostMembers.has(event.id)) return;
+    this.#lostMembers.add(event.id);
     this.#options.onEvent(event);
   }
 }

@@ -24,11 +24,11 @@ export type CoordinatorEvent =
     readonly reason: string;
     readonly isOutbound?: true;
   }
-  /** Writes fail for this reason, or succeed again (null). */
+  /** Writes to the store have started failing, or succeed again if `failure` is null. */
   | { readonly type: "store"; readonly failure: string | null }
   /**
-   * The store is an older copy. `id` is the member whose log revealed it, or null if the store
-   * itself did.
+   * The store is an older copy. `id` is the member whose log revealed this, or null if the store's
+   * own files did.
    */
   | { readonly type: "restored"; readonly id: MemberId | null; readonly loss: Loss }
   | { readonly type: "warning"; readonly reason: string }

@@ -23,20 +23,20 @@ import { lossSince, MarkerWriter, readMarker } from "./sqlite/store_marker.ts";
  * How often to look for data to delete, and the pause between two deletion steps, which leaves most
  * of the time for serving members.
  */
-const CLEANING_MS = 1000;
-const CLEANING_PAUSE_MS = 10;
+const CLEANUP_INTERVAL_MS = 1000;
+const CLEANUP_STEP_PAUSE_MS = 10;
 
 export interface CoordinatorHostOptions {
   /** The persistence threshold. */
   readonly tdMs: Millis;
   /**
-   * The store, which the host closes when it stops. If it is a function, it is called once the port
-   * is bound, so that a failed start changes nothing.
+   * The store, which the host closes when it stops. A function is called only once the port is
+   * bound, so that a failed start changes nothing.
    */
   readonly log: SqliteMessageLog | (() => SqliteMessageLog);
   /** The store's location, for the status. */
   readonly location?: string;
-  /** Authenticates peers. By default all are admitted. */
+  /** Authenticates peers. By default every peer is accepted. */
   readonly authenticator?: Authenticator | undefined;
   readonly onEvent?: (event: CoordinatorEvent) => void;
 }
@@ -47,12 +47,12 @@ export class CoordinatorHost implements RunningCoordinator {
   readonly #log: SqliteMessageLog;
   readonly #marker: MarkerWriter | null;
   readonly #server: TcpServer;
-  readonly #active: ActiveCoordinator<Coordinator>;
-  readonly #failed = Promise.withResolvers<never>();
-  #cleaning: ReturnType<typeof setTimeout> | undefined;
+  readonly #activeCoordinator: ActiveCoordinator<Coordinator>;
+  readonly #fatalError = Promise.withResolvers<never>();
+  #cleanupTimer: ReturnType<typeof setTimeout> | undefined;
   #maintainedAt = 0;
   #storeFailure: string | null = null;
-  #closed: Promise<void> | undefined;
+  #closePromise: Promise<void> | undefined;
 
   /**
    * Listens on `address` and resumes from the store's state. Port 0 picks a free port.
@@ -63,21 +63,21 @@ export class CoordinatorHost implements RunningCoordinator {
   static async listen(address: Address, options: CoordinatorHostOptions): Promise<CoordinatorHost> {
     await using cleanup = new AsyncDisposableStack();
     if (typeof options.log !== "function") cleanup.use(options.log);
-    const boot = await readBoot();
+    const bootId = await readBoot();
     const server = await listenForRequests(
       address,
       // `host` is initialized before any connection is accepted, because nothing is awaited in
       // between.
-      (connection) => host.#active.serve(connection),
+      (connection) => host.#activeCoordinator.serve(connection),
       options.authenticator,
-      (error) => host.#failed.reject(error),
+      (error) => host.#fatalError.reject(error),
     );
     cleanup.defer(() => server.close());
     const log = typeof options.log === "function" ? cleanup.use(options.log()) : options.log;
-    const host: CoordinatorHost = new CoordinatorHost(options, log, server, boot);
+    const host: CoordinatorHost = new CoordinatorHost(options, log, server, bootId);
     cleanup.move();
-    host.#active.wake();
-    host.#scheduleCleaning(CLEANING_MS);
+    host.#activeCoordinator.wake();
+    host.#scheduleCleanup(CLEANUP_INTERVAL_MS);
     return host;
   }
 
@@ -85,14 +85,14 @@ export class CoordinatorHost implements RunningCoordinator {
     options: CoordinatorHostOptions,
     log: SqliteMessageLog,
     server: TcpServer,
-    boot: string,
+    bootId: string,
   ) {
     const { tdMs, authenticator } = options;
     this.#options = options;
     this.#log = log;
     this.#server = server;
     this.acknowledgement = { means: log.isInMemory ? "memory" : "disk" };
-    const clock = new MachineClock(boot);
+    const clock = new MachineClock(bootId);
     const loss = log.isInMemory ? null : recordIfRestored(log, clock.now());
     // Defer these events, so that the caller can first report that it is listening.
     const emitLater = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
@@ -104,10 +104,10 @@ export class CoordinatorHost implements RunningCoordinator {
       (reason) => emitLater({ type: "warning", reason }),
     );
     log.file.onCheckpoint = (id) => this.#marker?.noteCheckpoint(id);
-    // Two microtasks, because the replies are written in one that is queued after the commit.
+    // Defer by two microtasks, to run after the microtask that writes the replies.
     log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
-    this.#active = new ActiveCoordinator({
+    this.#activeCoordinator = new ActiveCoordinator({
       tdMs,
       authenticator,
       now: () => clock.now(),
@@ -121,13 +121,13 @@ export class CoordinatorHost implements RunningCoordinator {
         this.#reportFailure();
       },
       onEvent: (event) => options.onEvent?.(event),
-      onError: this.#failed.reject,
+      onError: this.#fatalError.reject,
     });
-    clock.subscribe(log.clockReading, (note, aheadMs) => {
-      if (aheadMs > 0) this.#active.core.clockSetAhead(aheadMs, note.at);
-      log.saveClockReading(note);
+    clock.subscribe(log.clockReading, (reading, aheadMs) => {
+      if (aheadMs > 0) this.#activeCoordinator.core.clockSetAhead(aheadMs, reading.at);
+      log.saveClockReading(reading);
     });
-    this.#failed.promise.catch(() => {}); // The caller may never await it.
+    this.#fatalError.promise.catch(() => {}); // The caller may never await it.
   }
 
   get address(): Address {
@@ -135,35 +135,35 @@ export class CoordinatorHost implements RunningCoordinator {
   }
 
   get failed(): Promise<never> {
-    return this.#failed.promise;
+    return this.#fatalError.promise;
   }
 
   status(): CoordinatorStatus {
-    return this.#active.status();
+    return this.#activeCoordinator.status();
   }
 
   get stats(): CoordinatorStats {
-    const { delivered } = this.#active.core;
+    const { delivered } = this.#activeCoordinator.core;
     const storeFailure = this.#storeFailure;
     return { ...this.#server.counters, status: this.status(), delivered, storeFailure };
   }
 
-  /** Answers the pending requests first. */
+  /** Answers the pending requests, then closes the connections and the store. */
   close(): Promise<void> {
-    return this.#closed ??= this.#close();
+    return this.#closePromise ??= this.#close();
   }
 
   async #close(): Promise<void> {
-    clearTimeout(this.#cleaning);
-    this.#active.endTurn();
-    await this.#active.close();
+    clearTimeout(this.#cleanupTimer);
+    this.#activeCoordinator.endTurn();
+    await this.#activeCoordinator.close();
     await this.#server.close();
     this.#log.close();
     this.#marker?.flush();
   }
 
-  #scheduleCleaning(ms: Millis): void {
-    this.#cleaning = setTimeout(() => {
+  #scheduleCleanup(delayMs: Millis): void {
+    this.#cleanupTimer = setTimeout(() => {
       let hasMore = false;
       try {
         hasMore = this.#log.clean();
@@ -172,17 +172,17 @@ export class CoordinatorHost implements RunningCoordinator {
       }
       this.#maintain();
       this.#reportFailure();
-      this.#scheduleCleaning(hasMore ? CLEANING_PAUSE_MS : CLEANING_MS);
-    }, ms);
+      this.#scheduleCleanup(hasMore ? CLEANUP_STEP_PAUSE_MS : CLEANUP_INTERVAL_MS);
+    }, delayMs);
   }
 
   #maintain(): void {
-    if (performance.now() - this.#maintainedAt < CLEANING_MS / 2) return;
+    if (performance.now() - this.#maintainedAt < CLEANUP_INTERVAL_MS / 2) return;
     this.#maintainedAt = performance.now();
     try {
       this.#log.file.maintain();
     } catch (error) {
-      this.#failed.reject(error);
+      this.#fatalError.reject(error);
     }
   }
 
@@ -202,8 +202,8 @@ export class CoordinatorHost implements RunningCoordinator {
  */
 function recordIfRestored(log: SqliteMessageLog, now: Millis): Loss | null {
   const marker = readMarker(log.file.realPath);
-  const unknown = log.isBackup ? { after: log.lastSeq, upTo: log.lastSeq } : null;
-  const loss = (marker && lossSince(marker, log)) ?? unknown;
+  const backupLoss = log.isBackup ? { after: log.lastSeq, upTo: log.lastSeq } : null;
+  const loss = (marker && lossSince(marker, log)) ?? backupLoss;
   if (loss === null) return null;
   recordRestore(log, crypto.randomUUID(), loss, Math.max(now, log.lastAt));
   log.markAsBackup(false);

@@ -38,11 +38,11 @@ const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 const HEARTBEAT_MS = 1000;
 
 /** The recipient and start position of a connection. */
-type Opening = Omit<Open, "type" | "alive">;
+type OpenParams = Omit<Open, "type" | "alive">;
 
 /** A connection attempt, which lasts until the participant has answered `open`. */
-interface Attempt {
-  readonly open: Opening;
+interface ConnectionAttempt {
+  readonly open: OpenParams;
   readonly isOutbound: boolean;
   /** Cancels the attempt without calling the handler. */
   readonly canceller: AbortController;
@@ -52,8 +52,8 @@ export interface DeliveryHandler {
   /** Whether this session may open a delivery connection itself. */
   expectsConnection(id: MemberId, session: string): boolean;
   /**
-   * The participant has accepted `open`. `at` is the send time of its message `logged`, if it
-   * reports one.
+   * The participant has accepted `open`. `logged` is the last sequence number in its log, and `at`
+   * is that message's send time, if reported.
    */
   linkOpened(
     link: number,
@@ -64,10 +64,10 @@ export interface DeliveryHandler {
     diverged?: LogPosition,
   ): void;
   /**
-   * An attempt failed. `reason` is null if the attempt was only waiting for the participant.
-   * `isGone` means that the local kernel reports the participant's process as exited.
+   * An attempt failed. `reason` is null if the attempt was only waiting for the participant to
+   * connect. `hasProcessExited` is true if the local kernel reports that its process has exited.
    */
-  linkFailed(id: MemberId, session: string, reason: string | null, isGone: boolean): void;
+  linkFailed(id: MemberId, session: string, reason: string | null, hasProcessExited: boolean): void;
   /** The participant has acknowledged all messages up to `seq`. */
   acknowledged(link: number, seq: number): void;
   /** The participant or the network has closed the connection. */
@@ -87,13 +87,13 @@ export class DeliveryConnections {
     { readonly session: string; readonly identity: ProcessIdentity }
   >();
   /** The latest pending attempt for each member. */
-  readonly #attempts = new Map<MemberId, Attempt>();
+  readonly #attempts = new Map<MemberId, ConnectionAttempt>();
   readonly #incoming = new IncomingConnections();
-  readonly #frames = new DeliverFrames();
-  /** All members at the same position get the same array, which is encoded only once. */
-  readonly #encoded = new WeakMap<readonly Message[], Uint8Array[]>();
-  readonly #closing = new AbortController();
-  readonly #running = new Set<Promise<void>>();
+  readonly #frameEncoder = new DeliverFrames();
+  /** Members at the same position are given the same array, so it is encoded only once. */
+  readonly #frameCache = new WeakMap<readonly Message[], Uint8Array[]>();
+  readonly #closeController = new AbortController();
+  readonly #connectionTasks = new Set<Promise<void>>();
   /** The connections whose participants expect heartbeats. */
   readonly #heartbeatConnections = new Set<TcpConnection>();
   readonly #heartbeatTimer = setInterval(() => {
@@ -112,15 +112,15 @@ export class DeliveryConnections {
    * Connects to a participant, or waits for it to connect, and sends `open`. See {@linkcode
    * CoordinatorOutbox.connect}.
    */
-  connect(address: Address, open: Opening): void {
+  connect(address: Address, open: OpenParams): void {
     const attempt = { open, isOutbound: isOutbound(address), canceller: new AbortController() };
     const previous = this.#attempts.get(open.id);
     if (previous?.isOutbound || attempt.isOutbound) previous?.canceller.abort();
     this.#attempts.set(open.id, attempt);
-    const running: Promise<void> = this.#run(address, attempt).finally(() =>
-      this.#running.delete(running)
+    const task: Promise<void> = this.#run(address, attempt).finally(() =>
+      this.#connectionTasks.delete(task)
     );
-    this.#running.add(running);
+    this.#connectionTasks.add(task);
   }
 
   /**
@@ -148,10 +148,10 @@ export class DeliveryConnections {
   deliver(link: number, messages: readonly Message[]): void {
     const connection = this.#links.get(link)?.connection;
     if (connection === undefined) return;
-    let frames = this.#encoded.get(messages);
+    let frames = this.#frameCache.get(messages);
     if (frames === undefined) {
-      frames = this.#frames.encode(messages);
-      this.#encoded.set(messages, frames);
+      frames = this.#frameEncoder.encode(messages);
+      this.#frameCache.set(messages, frames);
     }
     for (const frame of frames) void connection.sendFrame(frame);
   }
@@ -160,11 +160,11 @@ export class DeliveryConnections {
    * Sends the reason and closes a connection. Returns its member, or undefined if it was already
    * closed.
    */
-  closeLink(link: number, why: LinkCloseReason): MemberId | undefined {
+  closeLink(link: number, reason: LinkCloseReason): MemberId | undefined {
     const { id, connection } = this.#links.get(link) ?? {};
     if (connection === undefined) return undefined;
     this.#links.delete(link);
-    void connection.send({ type: "close", why } satisfies DeliveryMessage);
+    void connection.send({ type: "close", why: reason } satisfies DeliveryMessage);
     void connection.finish();
     return id;
   }
@@ -175,16 +175,16 @@ export class DeliveryConnections {
    */
   async close(): Promise<void> {
     clearInterval(this.#heartbeatTimer);
-    this.#closing.abort(new Error("The coordinator is stopping"));
+    this.#closeController.abort(new Error("The coordinator is stopping"));
     for (const { connection } of this.#links.values()) connection.close();
     this.#incoming.close();
-    await Promise.all(this.#running);
+    await Promise.all(this.#connectionTasks);
   }
 
-  async #run(address: Address, attempt: Attempt): Promise<void> {
+  async #run(address: Address, attempt: ConnectionAttempt): Promise<void> {
     const { open, isOutbound, canceller } = attempt;
     const { id, session } = open;
-    const signal = AbortSignal.any([this.#closing.signal, canceller.signal]);
+    const signal = AbortSignal.any([this.#closeController.signal, canceller.signal]);
     let connection: TcpConnection | undefined;
     let link: number;
     try {
@@ -221,7 +221,7 @@ export class DeliveryConnections {
     this.#incoming.release(connection);
   }
 
-  #recordProcess({ id, session }: Opening, identity: ProcessIdentity): void {
+  #recordProcess({ id, session }: OpenParams, identity: ProcessIdentity): void {
     this.#processes.delete(id);
     this.#processes.set(id, { session, identity });
     if (this.#processes.size > MAX_MEMBERS) {
@@ -230,16 +230,16 @@ export class DeliveryConnections {
   }
 
   /**
-   * No network event proves an exit: a firewall or proxy may refuse the connection, and another
-   * process may have the old address of one that has moved.
+   * Asks the kernel, because no network event proves an exit: a firewall or proxy may refuse the
+   * connection, and another process may have the old address of one that has moved.
    */
-  #hasExited({ id, session }: Opening): boolean {
+  #hasExited({ id, session }: OpenParams): boolean {
     const process = this.#processes.get(id);
     return process?.session === session && hasExited(process.identity);
   }
 
   /** Sends `open` and returns the participant's reply. */
-  async #open(connection: TcpConnection, open: Opening, signal: AbortSignal) {
+  async #open(connection: TcpConnection, open: OpenParams, signal: AbortSignal) {
     void connection.send({ type: "open", ...open, alive: true } satisfies DeliveryMessage);
     const close = () => connection.close();
     const timer = setTimeout(close, OPEN_TIMEOUT_MS);
@@ -270,10 +270,10 @@ export class DeliveryConnections {
   #cancelStaleAttempts(): void {
     for (const { open, isOutbound, canceller } of this.#attempts.values()) {
       if (!isOutbound) continue;
-      const isGone = this.#hasExited(open);
-      if (!isGone && this.#handler.expectsConnection(open.id, open.session)) continue;
+      const hasProcessExited = this.#hasExited(open);
+      if (!hasProcessExited && this.#handler.expectsConnection(open.id, open.session)) continue;
       canceller.abort();
-      this.#handler.linkFailed(open.id, open.session, null, isGone);
+      this.#handler.linkFailed(open.id, open.session, null, hasProcessExited);
     }
   }
 
@@ -285,7 +285,7 @@ export class DeliveryConnections {
       try {
         const reply = decodeDeliveryReply(message);
         if (reply.type === "error") return reply.reason;
-        if (reply.type === "opened") return "it sent opened twice";
+        if (reply.type === "opened") return 'unexpected second "opened" reply';
         if (this.#links.has(link)) this.#handler.acknowledged(link, reply.seq);
       } catch (error) {
         return (error as Error).message;

@@ -8,10 +8,7 @@ import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { waitAtMost } from "../../os/pause.ts";
 import type { Receive } from "../../persistent/wire/persistent_messages.ts";
 
-/**
- * How long a connection waits for an attempt. One normally follows within a turn, unless the store
- * is slow.
- */
+/** How long a connection waits to be claimed. That takes one turn, unless the store is slow. */
 const CLAIM_TIMEOUT_MS = 5000;
 
 type Session = Pick<Receive, "id" | "session">;
@@ -35,8 +32,8 @@ export class IncomingConnections {
   /** The latest connection of each session. */
   readonly #offers = new Map<string, Offer>();
   /** The attempts that have no connection yet. */
-  readonly #waiting = new Map<string, (connection: TcpConnection) => void>();
-  readonly #claimed = new Map<TcpConnection, Offer>();
+  readonly #pendingClaims = new Map<string, (connection: TcpConnection) => void>();
+  readonly #claimedOffers = new Map<TcpConnection, Offer>();
 
   /**
    * Offers a connection. It replaces the session's previous one, which may be half-open. Resolves
@@ -58,18 +55,18 @@ export class IncomingConnections {
     const key = sessionKey(session);
     const { promise, resolve, reject } = Promise.withResolvers<TcpConnection>();
     using _abort = addAbortListener(signal, () => {
-      if (this.#waiting.get(key) === resolve) this.#waiting.delete(key);
+      if (this.#pendingClaims.get(key) === resolve) this.#pendingClaims.delete(key);
       reject(signal.reason);
     });
-    this.#waiting.set(key, resolve);
+    this.#pendingClaims.set(key, resolve);
     this.#match(key);
     return await promise;
   }
 
   /** Releases a claimed connection. Other connections are ignored. */
   release(connection: TcpConnection): void {
-    this.#claimed.get(connection)?.released.resolve();
-    this.#claimed.delete(connection);
+    this.#claimedOffers.get(connection)?.released.resolve();
+    this.#claimedOffers.delete(connection);
   }
 
   close(): void {
@@ -78,13 +75,13 @@ export class IncomingConnections {
 
   #match(key: string): void {
     const offer = this.#offers.get(key);
-    const take = this.#waiting.get(key);
-    if (offer === undefined || offer.isClaimed || take === undefined) return;
-    this.#waiting.delete(key);
-    this.#claimed.set(offer.connection, offer);
+    const resolveClaim = this.#pendingClaims.get(key);
+    if (offer === undefined || offer.isClaimed || resolveClaim === undefined) return;
+    this.#pendingClaims.delete(key);
+    this.#claimedOffers.set(offer.connection, offer);
     offer.isClaimed = true;
     offer.claimed.resolve();
-    take(offer.connection);
+    resolveClaim(offer.connection);
   }
 }
 

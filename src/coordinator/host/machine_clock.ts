@@ -16,7 +16,7 @@ export interface ClockReading {
   readonly at: Millis;
   /** The machine's uptime. */
   readonly upMs: Millis;
-  /** Identifies the boot. */
+  /** The boot ID. */
   readonly boot: string;
 }
 
@@ -27,38 +27,38 @@ const ROUNDING_MS: Millis = 1000;
  * Returns how far the wall clock was set ahead between two readings, or 0 if that is unknown. Errs
  * on the high side, because an underestimate would shorten td for offline members.
  */
-export function setAheadMs(before: ClockReading, after: ClockReading): Millis {
-  if (before.boot !== after.boot) return 0;
-  const aheadMs = after.at - before.at - (after.upMs - before.upMs);
+export function setAheadMs(previous: ClockReading, current: ClockReading): Millis {
+  if (previous.boot !== current.boot) return 0;
+  const aheadMs = current.at - previous.at - (current.upMs - previous.upMs);
   return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
 }
 
 /** A wall clock that reports its jumps. */
 export class MachineClock {
   readonly #clock = new WallClock();
-  readonly #boot: string;
+  readonly #bootId: string;
   /** The reading at the last jump, or at the call to `subscribe`. */
-  #reading: ClockReading | null = null;
+  #lastReading: ClockReading | null = null;
   /** The total of all jumps as of the last read. */
   #jumpedMs: Millis = 0;
-  #onReading: (reading: ClockReading, setAheadMs: Millis) => void = () => {};
+  #onReading: (reading: ClockReading, clockAdjustmentMs: Millis) => void = () => {};
 
-  /** @param boot The result of {@linkcode readBoot}. */
+  /** @param boot The result of {@linkcode bootIdOrRandom}. */
   constructor(boot: string) {
-    this.#boot = boot;
+    this.#bootId = boot;
   }
 
   /**
-   * Calls `onReading` immediately, and after each jump before `now` returns the new time. It gets
-   * the reading, and how far the clock was set ahead since the previous one.
+   * Calls `onReading` immediately, and again after each jump, before `now` returns the new time.
+   * The callback gets the reading, and how far the clock was set ahead since the last one.
    *
-   * @param before The last reading that an earlier process stored, if any.
+   * @param previous The last reading that an earlier process stored, if any.
    */
   subscribe(
-    before: ClockReading | null,
-    onReading: (reading: ClockReading, setAheadMs: Millis) => void,
+    previous: ClockReading | null,
+    onReading: (reading: ClockReading, clockAdjustmentMs: Millis) => void,
   ): void {
-    this.#reading = before;
+    this.#lastReading = previous;
     this.#onReading = onReading;
     this.#notify(this.#clock.now());
   }
@@ -71,10 +71,10 @@ export class MachineClock {
   }
 
   #notify(at: Millis): void {
-    const reading = { at, upMs: Deno.osUptime() * 1000, boot: this.#boot };
-    const aheadMs = setAheadMs(this.#reading ?? reading, reading);
+    const reading = { at, upMs: Deno.osUptime() * 1000, boot: this.#bootId };
+    const aheadMs = setAheadMs(this.#lastReading ?? reading, reading);
     this.#jumpedMs = this.#clock.aheadMs;
-    this.#reading = reading;
+    this.#lastReading = reading;
     this.#onReading(reading, aheadMs);
   }
 }
@@ -82,8 +82,8 @@ export class MachineClock {
 /** Returns the machine's boot ID, or a random ID if it is unavailable. */
 export async function readBoot(): Promise<string> {
   try {
-    const boot = (await readBootId()).trim();
-    if (boot !== "") return boot;
+    const bootId = (await readBootId()).trim();
+    if (bootId !== "") return bootId;
   } catch {
     // Windows has neither /proc nor sysctl.
   }

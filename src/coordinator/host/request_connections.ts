@@ -36,8 +36,8 @@ const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 const FIRST_REQUEST_TIMEOUT_MS = 10_000;
 
 /**
- * A member may keep two connections open, for `msend` and for deliveries. The rest is for
- * short-lived ones.
+ * A member may keep two connections open, for `msend` and for deliveries. The remaining capacity is
+ * for short-lived connections.
  */
 const MAX_CONNECTIONS = 4096;
 
@@ -96,13 +96,13 @@ export function listenForRequests(
 export class RequestConnections {
   readonly #handler: RequestHandler;
   readonly #clients = new Map<number, Client>();
-  readonly #msend = new MsendReader();
+  readonly #msendReader = new MsendReader();
   readonly #replies = new ReplyFrames();
   /** The client that the buffered replies belong to, or null if the buffer is empty. */
   #replyingTo: Client | null = null;
   /** The client whose requests were read last. */
-  #latest: Client | null = null;
-  #waitingBytes = 0;
+  #lastReadClient: Client | null = null;
+  #pendingBytes = 0;
   #lastClientId = 0;
   #isClosed = false;
 
@@ -147,9 +147,9 @@ export class RequestConnections {
   /**
    * Serves a connection until it closes.
    *
-   * @param first Frames that have already been received.
+   * @param initialFrames Frames that have already been received.
    */
-  async serve(connection: TcpConnection, first: Uint8Array | undefined): Promise<void> {
+  async serve(connection: TcpConnection, initialFrames: Uint8Array | undefined): Promise<void> {
     const client: Client = {
       number: ++this.#lastClientId,
       connection,
@@ -162,8 +162,8 @@ export class RequestConnections {
     };
     this.#clients.set(client.number, client);
     try {
-      for (;; first = undefined) {
-        const frames = first ?? await connection.receiveFrames();
+      for (;; initialFrames = undefined) {
+        const frames = initialFrames ?? await connection.receiveFrames();
         if (frames === undefined || this.#isClosed) break;
         for (let at = 0; (at = this.#handleMsends(client, frames, at)) < frames.length;) {
           const end = at + HEADER_BYTES + readFrameLength(frames, at);
@@ -172,12 +172,12 @@ export class RequestConnections {
             ? null
             : parseRequest(message, connection.remote.host);
           if (request === null || !this.#handleRequest(client, request)) {
-            if (!await this.#answerOther(client, request)) return;
+            if (!await this.#answerStatusOrError(client, request)) return;
           }
           at = end;
         }
         this.#finishRead(client, frames.length);
-        if (this.#waitingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
+        if (this.#pendingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
         if (client.unread < MAX_UNREAD_REPLIES) continue;
         client.unread = 0;
         await client.written;
@@ -196,7 +196,7 @@ export class RequestConnections {
   #handleMsends(client: Client, frames: Uint8Array, at: number): number {
     while (at < frames.length) {
       const end = at + HEADER_BYTES + readFrameLength(frames, at);
-      const request = this.#msend.read(frames, at + HEADER_BYTES, end);
+      const request = this.#msendReader.read(frames, at + HEADER_BYTES, end);
       if (request === null) break;
       this.#handleRequest(client, request);
       at = end;
@@ -217,7 +217,10 @@ export class RequestConnections {
    * Answers `status` or a malformed request, after all earlier requests. Returns whether to keep
    * the connection.
    */
-  async #answerOther(client: Client, request: CoordinatorRequest | CoordinatorReply | null) {
+  async #answerStatusOrError(
+    client: Client,
+    request: CoordinatorRequest | CoordinatorReply | null,
+  ) {
     const { connection } = client;
     this.#handler.endOfRead(true);
     await this.#waitForReplies(client);
@@ -239,9 +242,9 @@ export class RequestConnections {
   #finishRead(client: Client, bytes: number): void {
     if (client.waiting === 0) return;
     client.waitingBytes += bytes;
-    this.#waitingBytes += bytes;
-    const isOnlyClient = client === this.#latest || this.#clients.size === 1;
-    this.#latest = client;
+    this.#pendingBytes += bytes;
+    const isOnlyClient = client === this.#lastReadClient || this.#clients.size === 1;
+    this.#lastReadClient = client;
     this.#handler.endOfRead(isOnlyClient);
   }
 
@@ -252,7 +255,7 @@ export class RequestConnections {
   }
 
   #release(client: Client): void {
-    this.#waitingBytes -= client.waitingBytes;
+    this.#pendingBytes -= client.waitingBytes;
     client.waitingBytes = 0;
     client.onAnswered?.();
     client.onAnswered = null;
@@ -279,9 +282,9 @@ export function parseRequest(
 /**
  * Returns a connection's first message if it is a `receive`, which makes it a delivery connection.
  */
-export function peekReceive(connection: TcpConnection, first: Uint8Array): object | null {
-  const end = HEADER_BYTES + readFrameLength(first, 0);
-  const message = connection.decode(first.subarray(HEADER_BYTES, end));
+export function peekReceive(connection: TcpConnection, initialFrames: Uint8Array): object | null {
+  const end = HEADER_BYTES + readFrameLength(initialFrames, 0);
+  const message = connection.decode(initialFrames.subarray(HEADER_BYTES, end));
   return (message as { type?: unknown } | null | undefined)?.type === "receive" ? message! : null;
 }
 

@@ -19,7 +19,7 @@ import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, MISS, PUT, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
 /** Up to this many additions are listed individually. For more, only their sum is given. */
-const MAX_LISTED = 3;
+const MAX_LISTED_ADDS = 3;
 /** The maximum number of additions attached to a conflict as examples. */
 const MAX_EXAMPLES = 10;
 
@@ -31,19 +31,19 @@ export function findCounterConflict(history: Steps): Conflict | null {
   const { steps, values } = history;
   if (steps.some(({ kind }) => kind === MISS || kind === PUT || kind === SWAP)) return null;
   const adds = steps.filter(({ kind }) => kind === ADD);
-  const started = new PrefixSums(adds, ({ start }) => start);
-  const ended = new PrefixSums(adds.filter(({ end }) => end < Infinity), ({ end }) => end);
+  const sumsByStart = new PrefixSums(adds, ({ start }) => start);
+  const sumsByEnd = new PrefixSums(adds.filter(({ end }) => end < Infinity), ({ end }) => end);
   const reads = steps.filter((step) => step.end < Infinity && observedSum(step) !== ANY)
     .sort((one, other) => one.end - other.end);
   for (const read of reads) {
     const sum = values.amountOf(observedSum(read));
-    // An addition that returned the sum is included in that sum.
+    // If this step is an addition that returned the sum, its own amount is part of that sum.
     const positive = Math.max(read.amount, 0);
     const negative = Math.min(read.amount, 0);
-    const certain = ended.before(read.start);
-    const possible = started.until(read.end);
-    const lowerBound = certain.positive + positive + possible.negative;
-    const upperBound = possible.positive + certain.negative + negative;
+    const certainSums = sumsByEnd.before(read.start);
+    const possibleSums = sumsByStart.until(read.end);
+    const lowerBound = certainSums.positive + positive + possibleSums.negative;
+    const upperBound = possibleSums.positive + certainSums.negative + negative;
     if (sum >= lowerBound && sum <= upperBound) continue;
     const { operation } = read;
     if (Number.isNaN(sum)) {
@@ -55,17 +55,19 @@ export function findCounterConflict(history: Steps): Conflict | null {
       return { sentence, operations: [operation] };
     }
     const isLow = sum < lowerBound;
-    const known = adds.filter((step) =>
+    const relevantAdds = adds.filter((step) =>
       step !== read && (isLow ? step.end < read.start : step.start <= read.end)
     ).map((step) => step.operation);
-    const others = known.length > MAX_EXAMPLES ? known.slice(-MAX_EXAMPLES) : known;
+    const examples = relevantAdds.length > MAX_EXAMPLES
+      ? relevantAdds.slice(-MAX_EXAMPLES)
+      : relevantAdds;
     return {
       sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${
         isLow
-          ? describeTooLow(known, lowerBound, operation)
-          : describeTooHigh(known, upperBound, operation)
+          ? describeTooLow(relevantAdds, lowerBound, operation)
+          : describeTooHigh(relevantAdds, upperBound, operation)
       }`,
-      operations: [...others, operation],
+      operations: [...examples, operation],
     };
   }
   return adds.every(({ amount }) => amount >= 0) ? findDecrease(reads, history) : null;
@@ -76,19 +78,19 @@ function observedSum({ kind, a, b }: Step): number {
 }
 
 function describeTooLow(adds: readonly Operation[], lowerBound: number, read: Operation): string {
-  if (adds.length <= MAX_LISTED && adds.length > 0) {
+  if (adds.length <= MAX_LISTED_ADDS && adds.length > 0) {
     return `${adds.map(describeEarlier).join(" and ")} by ${
       formatTime(Math.max(...adds.map(({ end }) => end)))
     }`;
   }
-  return `what had been added by ${formatTime(read.start)} came to at least ${lowerBound}`;
+  return `the additions completed by ${formatTime(read.start)} sum to at least ${lowerBound}`;
 }
 
 function describeTooHigh(adds: readonly Operation[], upperBound: number, read: Operation): string {
   if (adds.length === 0) return "nobody else had added anything";
-  const sum = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
-  if (adds.length > MAX_LISTED) return sum;
-  return `${sum}: ${
+  const boundText = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
+  if (adds.length > MAX_LISTED_ADDS) return boundText;
+  return `${boundText}: ${
     adds.map(({ client, value }) => `${formatValue(client)} added ${formatValue(value)}`).join(", ")
   }`;
 }
@@ -101,31 +103,33 @@ function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | nul
   const amount = (step: Step) => values.amountOf(observedSum(step));
   const byStart = [...reads].sort((one, other) => one.start - other.start);
   let highest: Step | null = null;
-  let ended = 0;
+  let endedCount = 0;
   for (const read of byStart) {
-    for (; ended < reads.length && reads[ended]!.end < read.start; ended++) {
-      if (highest === null || amount(reads[ended]!) > amount(highest)) highest = reads[ended]!;
+    for (; endedCount < reads.length && reads[endedCount]!.end < read.start; endedCount++) {
+      if (highest === null || amount(reads[endedCount]!) > amount(highest)) {
+        highest = reads[endedCount]!;
+      }
     }
     if (highest === null || amount(read) - read.amount >= amount(highest)) continue;
     const { operation } = read;
     const earlier = highest.operation;
-    const had = earlier.op === "get"
+    const earlierText = earlier.op === "get"
       ? describeEarlier(earlier)
       : `${describeEarlier(earlier)} and got ${amount(highest)}`;
     return {
-      sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${had} by ${
-        formatTime(earlier.end)
-      }`,
+      sentence: `${describeOperation(operation)} ${
+        formatInterval(operation)
+      }, but ${earlierText} by ${formatTime(earlier.end)}`,
       operations: [earlier, operation],
     };
   }
   const bySum = new Map<number, Step>();
   for (const read of reads) {
     if (read.kind !== ADD || read.amount === 0) continue;
-    const same = bySum.get(read.b);
+    const duplicate = bySum.get(read.b);
     bySum.set(read.b, read);
-    if (same === undefined) continue;
-    const one = same.operation;
+    if (duplicate === undefined) continue;
+    const one = duplicate.operation;
     const other = read.operation;
     return {
       sentence: `${describeOperation(one)} ${formatInterval(one)}, and ${
@@ -145,9 +149,9 @@ class PrefixSums {
     negative: 0,
   }];
 
-  constructor(adds: readonly Step[], timeOf: (step: Step) => number) {
-    const sorted = [...adds].sort((one, other) => timeOf(one) - timeOf(other));
-    this.#times = sorted.map(timeOf);
+  constructor(adds: readonly Step[], getTime: (step: Step) => number) {
+    const sorted = [...adds].sort((one, other) => getTime(one) - getTime(other));
+    this.#times = sorted.map(getTime);
     let positive = 0;
     let negative = 0;
     for (const { amount } of sorted) {

@@ -2,18 +2,18 @@
 
 import type { Operation } from "../history/operation.ts";
 
-const MAX_SHOWN_LENGTH = 40;
+const MAX_VALUE_LENGTH = 40;
 /** Strings that are unambiguous without quotation marks. */
-const PLAIN = /^[\p{L}\p{N}_.:/@+-]+$/u;
+const UNQUOTED_PATTERN = /^[\p{L}\p{N}_.:/@+-]+$/u;
 
 /** Formats a name or a value on one line. */
 export function formatValue(value: unknown): string {
-  const text = typeof value === "string" && PLAIN.test(value)
+  const text = typeof value === "string" && UNQUOTED_PATTERN.test(value)
     ? value
     : JSON.stringify(value) ?? "null";
   const characters = [...text];
-  if (characters.length <= MAX_SHOWN_LENGTH) return text;
-  return `${characters.slice(0, MAX_SHOWN_LENGTH - 3).join("")}...`;
+  if (characters.length <= MAX_VALUE_LENGTH) return text;
+  return `${characters.slice(0, MAX_VALUE_LENGTH - 3).join("")}...`;
 }
 
 /** Formats a time as it was recorded, with at most six decimals. */

@@ -19,7 +19,7 @@
  * ```
  *
  * A history is linearizable if the operations on each key are, so each key is checked separately.
- * That can take very long in theory, but almost never does (`linear/search.ts`). The search has a
+ * That can take very long in theory, but almost never does (see `search.ts`). The search has a
  * budget that counts steps rather than time, so the same history always gets the same verdict.
  */
 
@@ -46,83 +46,87 @@ export interface LinearizabilityVerdict {
   readonly undecidedKeys: readonly string[];
 }
 
-/** The total budget, beyond the steps that every history needs: a second or two. */
+/** The budget for the second pass over the hard keys: one or two seconds of search. */
 const DEFAULT_BUDGET = 20_000_000;
 /** The first pass's budget per key, plus an amount per operation. Few keys need more. */
 const FIRST_PASS_BUDGET = 100_000;
 const FIRST_PASS_BUDGET_PER_OPERATION = 100;
 /** Explaining a violation costs more than finding it, and a few are enough. */
-const MAX_EXPLAINED = 5;
+const MAX_EXPLAINED_VIOLATIONS = 5;
 
 /** Checks a history, whose operations may be in any order. */
 export function checkLinearizability(
   operations: Iterable<Operation>,
   { effort = DEFAULT_BUDGET }: { readonly effort?: number } = {},
 ): LinearizabilityVerdict {
-  const total: Budget = { left: effort };
+  const totalBudget: Budget = { left: effort };
   const violated: { key: string; conflict: Conflict | null }[] = [];
   let undecided: string[] = [];
-  const keys = groupByKey(operations);
+  const operationsByKey = groupByKey(operations);
   const checkKey = (key: string, limit: number): void => {
-    const steps = toSteps(keys.get(key)!);
-    const own: Budget = { left: limit };
-    const isOrdered = hasOrder(steps, own);
-    total.left -= limit - own.left;
-    if (isOrdered === true) return;
+    const steps = toSteps(operationsByKey.get(key)!);
+    const keyBudget: Budget = { left: limit };
+    const isKeyLinearizable = hasOrder(steps, keyBudget);
+    totalBudget.left -= limit - keyBudget.left;
+    if (isKeyLinearizable === true) return;
     const conflict = findSimpleConflict(steps);
-    if (isOrdered === false || conflict !== null) violated.push({ key, conflict });
+    if (isKeyLinearizable === false || conflict !== null) violated.push({ key, conflict });
     else undecided.push(key);
   };
-  for (const [key, { length }] of keys) {
-    checkKey(key, FIRST_PASS_BUDGET + FIRST_PASS_BUDGET_PER_OPERATION * length);
+  for (const [key, keyOperations] of operationsByKey) {
+    checkKey(key, FIRST_PASS_BUDGET + FIRST_PASS_BUDGET_PER_OPERATION * keyOperations.length);
   }
-  const secondPass = undecided;
+  const hardKeys = undecided;
   undecided = [];
-  secondPass.forEach((key, i) => {
+  hardKeys.forEach((key, i) => {
     // A key's unused budget goes to the remaining keys.
-    const share = total.left / (secondPass.length - i);
-    if (share > FIRST_PASS_BUDGET) checkKey(key, share);
+    const budgetShare = totalBudget.left / (hardKeys.length - i);
+    if (budgetShare > FIRST_PASS_BUDGET) checkKey(key, budgetShare);
     else undecided.push(key);
   });
   return {
     outcome: violated.length > 0 ? "violated" : undecided.length > 0 ? "inconclusive" : "holds",
-    violations: explain(violated, keys),
+    violations: explainViolations(violated, operationsByKey),
     violatedKeys: violated.map(({ key }) => key),
     undecidedKeys: undecided,
   };
 }
 
 function groupByKey(operations: Iterable<Operation>): Map<string, Operation[]> {
-  const keys = new Map<string, Operation[]>();
+  const operationsByKey = new Map<string, Operation[]>();
   for (const operation of operations) {
-    const own = keys.get(operation.key);
-    if (own === undefined) keys.set(operation.key, [operation]);
-    else own.push(operation);
+    const keyOperations = operationsByKey.get(operation.key);
+    if (keyOperations === undefined) operationsByKey.set(operation.key, [operation]);
+    else keyOperations.push(operation);
   }
-  return keys;
+  return operationsByKey;
 }
 
 function findSimpleConflict(steps: Steps): Conflict | null {
   return steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
 }
 
-function explain(
+function explainViolations(
   violated: readonly { readonly key: string; readonly conflict: Conflict | null }[],
-  keys: ReadonlyMap<string, readonly Operation[]>,
+  operationsByKey: ReadonlyMap<string, readonly Operation[]>,
 ): Violation[] {
-  const plain = violated.flatMap(({ key, conflict }) =>
+  const simpleViolations = violated.flatMap(({ key, conflict }) =>
     conflict === null ? [] : [{ key, ...conflict }]
   );
-  const others = violated.filter(({ conflict }) => conflict === null)
-    .slice(0, Math.max(1, MAX_EXPLAINED - plain.length));
-  const found = others.map(({ key }) => ({
+  const unexplained = violated.filter(({ conflict }) => conflict === null)
+    .slice(0, Math.max(1, MAX_EXPLAINED_VIOLATIONS - simpleViolations.length));
+  const searchedViolations = unexplained.map(({ key }) => ({
     key,
-    ...findSmallestConflict(toSteps(keys.get(key)!), { left: DEFAULT_BUDGET / MAX_EXPLAINED }),
+    ...findSmallestConflict(toSteps(operationsByKey.get(key)!), {
+      left: DEFAULT_BUDGET / MAX_EXPLAINED_VIOLATIONS,
+    }),
   }));
   const latestStart = ({ operations }: Violation) =>
     Math.max(...operations.map(({ start }) => start));
-  return [...plain, ...found].sort((one, other) => latestStart(one) - latestStart(other)).slice(
+  return [...simpleViolations, ...searchedViolations].sort((one, other) =>
+    latestStart(one) - latestStart(other)
+  ).slice(
     0,
-    MAX_EXPLAINED,
+    MAX_EXPLAINED_VIOLATIONS,
   );
 }

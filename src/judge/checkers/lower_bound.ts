@@ -1,8 +1,8 @@
 /** Binary search over a monotonic predicate. */
 
 /**
- * Returns the lowest number from 0 for which the predicate holds, or `limit` if there is none below
- * it. The predicate must also hold for all higher numbers.
+ * Returns the lowest index below `limit` for which the predicate holds, or `limit` if there is
+ * none. The predicate must also hold for all higher indexes.
  */
 export function findFirstTrue(limit: number, isTrue: (number: number) => boolean): number {
   let low = 0;

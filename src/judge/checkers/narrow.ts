@@ -20,7 +20,7 @@ import { ANY, MISS, type Step, type Steps } from "./steps.ts";
  * Each round may show that another unanswered `cas` did or didn't happen. Any number of rounds is
  * correct.
  */
-const ROUNDS = 8;
+const MAX_ROUNDS = 8;
 
 /**
  * Returns the steps with narrowed intervals, sorted by start, or null if one of them is impossible.
@@ -28,17 +28,17 @@ const ROUNDS = 8;
 export function narrow(history: Steps): readonly Step[] | null {
   let { steps } = history;
   if (history.hasAdds) return steps;
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     const next = narrowOnce(steps, history);
     if (next === null) return null;
-    const isDone = next.length === steps.length && countOpen(next) === countOpen(steps);
+    const isDone = next.length === steps.length && countUnanswered(next) === countUnanswered(steps);
     steps = next;
     if (isDone) break;
   }
-  return unifyUnseen(steps, history).sort((one, other) => one.start - other.start);
+  return mergeUnobservedValues(steps, history).sort((one, other) => one.start - other.start);
 }
 
-function countOpen(steps: readonly Step[]): number {
+function countUnanswered(steps: readonly Step[]): number {
   return steps.reduce((count, { end }) => end === Infinity ? count + 1 : count, 0);
 }
 
@@ -48,16 +48,16 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
    * For each value, the number of its writers, and when the last one started. The initial value
    * counts as written.
    */
-  const writers = new Uint32Array(size);
+  const writerCounts = new Uint32Array(size);
   const lastWriteStart = new Float64Array(size).fill(-Infinity);
-  writers[initial] = 1;
+  writerCounts[initial] = 1;
   /** For each value, whether any step reads it, and when the first such step ended. */
   const isRead = new Uint8Array(size);
   const firstReadEnd = new Float64Array(size).fill(Infinity);
   let hasMisses = false;
   for (const { kind, a, b, start, end } of steps) {
     if (b !== ANY) {
-      writers[b]!++;
+      writerCounts[b]!++;
       lastWriteStart[b] = start;
     }
     if (kind === MISS) hasMisses = true;
@@ -72,14 +72,14 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
     let { start, end } = step;
     if (b !== ANY) {
       if (end === Infinity && !isRead[b] && !hasMisses) continue;
-      if (writers[b] === 1) end = Math.min(end, firstReadEnd[b]!);
+      if (writerCounts[b] === 1) end = Math.min(end, firstReadEnd[b]!);
     }
     if (a !== ANY && kind !== MISS) {
-      if (writers[a] === 0) {
+      if (writerCounts[a] === 0) {
         if (end < Infinity) return null;
         continue;
       }
-      if (writers[a] === 1) start = Math.max(start, lastWriteStart[a]!);
+      if (writerCounts[a] === 1) start = Math.max(start, lastWriteStart[a]!);
     }
     if (start > end) return null;
     narrowed.push(start === step.start && end === step.end ? step : { ...step, start, end });
@@ -87,7 +87,7 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
   return narrowed;
 }
 
-function unifyUnseen(steps: readonly Step[], { values }: Steps): Step[] {
+function mergeUnobservedValues(steps: readonly Step[], { values }: Steps): Step[] {
   const isExpected = new Uint8Array(values.size);
   for (const { a } of steps) if (a !== ANY) isExpected[a] = 1;
   return steps.map((step) =>

@@ -2,9 +2,9 @@
  * Finds the simplest violations of a register: a read returns a value that had been overwritten, or
  * that hadn't been written yet.
  *
- * A read is stale if all writes of its value ended before some operation started that shows another
- * value, and that operation ended before the read started. A correct store would order them that
- * way, with no write that restores the value.
+ * A read is stale if there is an operation that shows another value, started after all writes of
+ * the read's value had ended, and ended before the read started. Any linearization must order them
+ * that way, and then no write can restore the value.
  *
  * Most faulty stores produce a stale read sooner or later, and it takes only three operations to
  * explain. Not all violations are of this kind. O(n log n) for n operations.
@@ -37,42 +37,49 @@ export interface Conflict {
 export function findRegisterConflict(history: Steps): Conflict | null {
   // If narrowing finds an impossible step, the recorded intervals show it too.
   const steps = narrow(history) ?? history.steps;
-  const writes = new Map<number, Writes>();
+  const writes = new Map<number, ValueWrites>();
   for (const step of steps) {
     if (step.b === ANY) continue;
-    if (!writes.has(step.b)) writes.set(step.b, new Writes());
+    if (!writes.has(step.b)) writes.set(step.b, new ValueWrites());
     writes.get(step.b)!.add(step);
   }
-  const others = new OtherValueIndex(steps);
-  let first: Step | null = null;
+  const otherValues = new OtherValueIndex(steps);
+  let firstViolation: Step | null = null;
   for (const step of steps) {
     if (step.a === ANY || step.kind === MISS || step.end === Infinity) continue;
-    if (first !== null && first.end <= step.end) continue;
-    const last = writes.get(step.a)?.lastEnd(step.end) ?? -Infinity;
-    const isWritten = last > -Infinity || step.a === history.initial;
-    if (!isWritten || others.firstEnd(step.a, last) < step.start) first = step;
+    if (firstViolation !== null && firstViolation.end <= step.end) continue;
+    const lastWriteEnd = writes.get(step.a)?.lastEnd(step.end) ?? -Infinity;
+    const isWritten = lastWriteEnd > -Infinity || step.a === history.initial;
+    if (!isWritten || otherValues.firstEnd(step.a, lastWriteEnd) < step.start) {
+      firstViolation = step;
+    }
   }
-  if (first === null) return null;
-  const written = writes.get(first.a);
-  return explainStale(first, steps, written, written?.lastEnd(first.end) ?? -Infinity) ??
-    explainUnwritten(first, history, written);
+  if (firstViolation === null) return null;
+  const valueWrites = writes.get(firstViolation.a);
+  return explainStale(
+    firstViolation,
+    steps,
+    valueWrites,
+    valueWrites?.lastEnd(firstViolation.end) ?? -Infinity,
+  ) ??
+    explainUnwritten(firstViolation, history, valueWrites);
 }
 
 /** The writes of one value, sorted by start. */
-class Writes {
+class ValueWrites {
   readonly steps: Step[] = [];
   /** The running maximum of their ends. */
-  readonly #ends: number[] = [];
+  readonly #maxEnds: number[] = [];
 
   add(step: Step): void {
     this.steps.push(step);
-    this.#ends.push(Math.max(step.end, this.#ends.at(-1) ?? -Infinity));
+    this.#maxEnds.push(Math.max(step.end, this.#maxEnds.at(-1) ?? -Infinity));
   }
 
   /** Returns the latest end among the writes that started by this time, or -Infinity. */
   lastEnd(time: number): number {
-    const count = countUntil(this.steps, time);
-    return count === 0 ? -Infinity : this.#ends[count - 1]!;
+    const count = countStartedBy(this.steps, time);
+    return count === 0 ? -Infinity : this.#maxEnds[count - 1]!;
   }
 }
 
@@ -83,17 +90,17 @@ class OtherValueIndex {
    * For each suffix of the steps: the one that ends first, and the first to end that shows a
    * different value.
    */
-  readonly #first: (Step | null)[];
-  readonly #second: (Step | null)[];
+  readonly #earliest: (Step | null)[];
+  readonly #earliestOfOtherValue: (Step | null)[];
 
   constructor(steps: readonly Step[]) {
     this.#steps = steps;
-    this.#first = new Array(steps.length + 1).fill(null);
-    this.#second = new Array(steps.length + 1).fill(null);
+    this.#earliest = new Array(steps.length + 1).fill(null);
+    this.#earliestOfOtherValue = new Array(steps.length + 1).fill(null);
     for (let i = steps.length - 1; i >= 0; i--) {
       const step = steps[i]!;
-      let first = this.#first[i + 1]!;
-      let second = this.#second[i + 1]!;
+      let first = this.#earliest[i + 1]!;
+      let second = this.#earliestOfOtherValue[i + 1]!;
       if (valueAfter(step) !== ANY) {
         if (first === null || step.end < first.end) {
           if (first !== null && valueAfter(first) !== valueAfter(step)) second = first;
@@ -104,16 +111,18 @@ class OtherValueIndex {
           second = step;
         }
       }
-      this.#first[i] = first;
-      this.#second[i] = second;
+      this.#earliest[i] = first;
+      this.#earliestOfOtherValue[i] = second;
     }
   }
 
   /** Returns the earliest end of a step that started after this time and shows another value. */
   firstEnd(value: number, time: number): number {
-    const from = countUntil(this.#steps, time);
-    const first = this.#first[from]!;
-    const other = first !== null && valueAfter(first) === value ? this.#second[from]! : first;
+    const from = countStartedBy(this.#steps, time);
+    const first = this.#earliest[from]!;
+    const other = first !== null && valueAfter(first) === value
+      ? this.#earliestOfOtherValue[from]!
+      : first;
     return other?.end ?? Infinity;
   }
 }
@@ -124,7 +133,7 @@ function valueAfter({ kind, a, b }: Step): number {
 }
 
 /** Returns the number of steps that started by this time. */
-function countUntil(steps: readonly Step[], time: number): number {
+function countStartedBy(steps: readonly Step[], time: number): number {
   return findFirstTrue(steps.length, (i) => steps[i]!.start > time);
 }
 
@@ -137,34 +146,35 @@ function observedValue({ op, value = null, old = null }: Operation): unknown {
 function explainStale(
   staleRead: Step,
   steps: readonly Step[],
-  writes: Writes | undefined,
+  writes: ValueWrites | undefined,
   lastEnd: number,
 ): Conflict | null {
   const { operation } = staleRead;
-  const found = observedValue(operation);
-  const later = writes?.steps.find(({ start }) => start > staleRead.end)?.operation;
+  const observed = observedValue(operation);
+  const laterWrite = writes?.steps.find(({ start }) => start > staleRead.end)?.operation;
   const writer = writes?.steps.findLast(({ start }) => start <= lastEnd)?.operation;
-  const replaced = steps.filter((step) =>
+  const interveningSteps = steps.filter((step) =>
     step.start > lastEnd && step.end < staleRead.start &&
     ![ANY, staleRead.a].includes(valueAfter(step))
   );
-  if (replaced.length === 0 || (writer === undefined && found !== null)) return null;
-  // The latest step says most about the expected value, and a write says more than a read.
-  const written = replaced.filter(({ b }) => b !== ANY);
-  const last = (written.length > 0 ? written : replaced).reduce((one, other) =>
-    other.end > one.end ? other : one
-  );
-  const when = later === undefined ? "after that" : "in between";
-  const back = found === null
+  if (interveningSteps.length === 0 || (writer === undefined && observed !== null)) return null;
+  // Cite the latest step, and prefer a write to a read.
+  const interveningWrites = interveningSteps.filter(({ b }) => b !== ANY);
+  const lastStep = (interveningWrites.length > 0 ? interveningWrites : interveningSteps).reduce((
+    one,
+    other,
+  ) => other.end > one.end ? other : one);
+  const period = laterWrite === undefined ? "after that" : "in between";
+  const restoringAction = observed === null
     ? `deleted ${formatValue(operation.key)}`
-    : `wrote ${formatValue(found)}`;
+    : `wrote ${formatValue(observed)}`;
   return {
     sentence:
       `${describeOperation(operation)} ${formatInterval(operation)}, but ${
-        describeEarlier(last.operation)
-      } by ${formatTime(last.end)}, ` +
-      `and nobody ${back} ${when}`,
-    operations: [...writer ? [writer] : [], last.operation, operation],
+        describeEarlier(lastStep.operation)
+      } by ${formatTime(lastStep.end)}, ` +
+      `and nobody ${restoringAction} ${period}`,
+    operations: [...writer ? [writer] : [], lastStep.operation, operation],
   };
 }
 
@@ -172,29 +182,30 @@ function explainStale(
 function explainUnwritten(
   { operation, end }: Step,
   { steps, failed }: Steps,
-  writes: Writes | undefined,
+  writes: ValueWrites | undefined,
 ): Conflict {
-  const found = observedValue(operation);
-  const value = formatValue(found);
-  const isAlike = (other: Operation) => other.op !== "get" && formatValue(other.value) === value;
-  const refused = failed.find(isAlike);
-  const later = writes?.steps.find(({ start }) => start > end)?.operation;
+  const observed = observedValue(operation);
+  const value = formatValue(observed);
+  const isAlike = (relatedWrite: Operation) =>
+    relatedWrite.op !== "get" && formatValue(relatedWrite.value) === value;
+  const failedWrite = failed.find(isAlike);
+  const laterWrite = writes?.steps.find(({ start }) => start > end)?.operation;
   // A number and the string of its digits are formatted alike.
-  const alike = steps.find((step) => isAlike(step.operation))?.operation;
-  const other = refused ?? later ?? alike;
-  const why = other === undefined
+  const lookalikeWrite = steps.find((step) => isAlike(step.operation))?.operation;
+  const relatedWrite = failedWrite ?? laterWrite ?? lookalikeWrite;
+  const reason = relatedWrite === undefined
     ? `nobody ever wrote ${value}`
-    : other === refused
-    ? `when ${formatValue(other.client)} tried to write ${value}, that failed`
-    : other === later
-    ? `nobody wrote ${value} before ${formatValue(other.client)} did, from ${
-      formatTime(other.start)
+    : relatedWrite === failedWrite
+    ? `when ${formatValue(relatedWrite.client)} tried to write ${value}, that failed`
+    : relatedWrite === laterWrite
+    ? `nobody wrote ${value} before ${formatValue(relatedWrite.client)} did, from ${
+      formatTime(relatedWrite.start)
     } on`
-    : `${formatValue(other.client)} wrote ${value} as a ${typeof other
-      .value}, not as a ${typeof found}`;
+    : `${formatValue(relatedWrite.client)} wrote ${value} as a ${typeof relatedWrite
+      .value}, not as a ${typeof observed}`;
   return {
-    sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${why}`,
-    operations: [...other === undefined ? [] : [other], operation]
+    sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${reason}`,
+    operations: [...relatedWrite === undefined ? [] : [relatedWrite], operation]
       .sort((one, another) => one.start - another.start),
   };
 }

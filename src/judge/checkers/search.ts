@@ -43,11 +43,11 @@ const SORT_COST = 8;
 export function hasOrder(history: Steps, budget: Budget): boolean | null {
   budget.left -= history.steps.length;
   const steps = narrow(history);
-  return steps !== null && new Search(steps, history, budget).run();
+  return steps !== null && new LinearizationSearch(steps, history, budget).run();
 }
 
 /** A choice point to backtrack to. */
-interface Choice {
+interface ChoicePoint {
   readonly value: number;
   /** The number of steps taken before it. */
   readonly taken: number;
@@ -61,13 +61,13 @@ interface Choice {
 }
 
 /** A class of equivalent unanswered steps. They are taken in the order of their starts. */
-interface OpenClass {
+interface UnansweredClass {
   readonly step: Step;
   readonly starts: number[];
   taken: number;
 }
 
-class Search {
+class LinearizationSearch {
   readonly #history: Steps;
   readonly #budget: Budget;
   /** The answered steps, which must all be taken. */
@@ -88,33 +88,33 @@ class Search {
    * The unanswered steps, which may be omitted, by equivalence class; and the classes that have
    * any.
    */
-  readonly #open: (OpenClass | null)[] = [];
-  readonly #openClasses: number[] = [];
+  readonly #unanswered: (UnansweredClass | null)[] = [];
+  readonly #unansweredClasses: number[] = [];
   /** For each step, the earliest end of a write that started no sooner. */
   readonly #writeEnds: Float64Array;
   /** For each value, the number of remaining steps that write it, and that must observe it. */
-  readonly #writers: Int32Array;
-  readonly #readers: Int32Array;
+  readonly #writerCounts: Int32Array;
+  readonly #readerCounts: Int32Array;
   /** For each value, the last part in which it occurred. */
-  readonly #seenIn: Float64Array;
-  #part = 0;
+  readonly #lastSeenInPart: Float64Array;
+  #partId = 0;
   /** Whether the value is only read and added to. */
   readonly #isCounter: boolean;
   /** 1 if a counter only grows, -1 if it only shrinks, otherwise 0. */
   readonly #direction: number;
-  #remaining: number;
+  #remainingCount: number;
   #value: number;
-  /** The taken steps: an answered step's index, or ~class for an unanswered one. */
-  readonly #taken: number[] = [];
-  #highest = 0;
-  readonly #choices: Choice[] = [];
-  readonly #failed = new Set<string>();
+  /** The IDs of the taken steps: an answered step's index, or ~class for an unanswered one. */
+  readonly #takenSteps: number[] = [];
+  #highestTakenIndex = 0;
+  readonly #choices: ChoicePoint[] = [];
+  readonly #failedStates = new Set<string>();
   /**
    * For each class, the best step to take next, if the current round has found one; and the classes
    * that have one.
    */
-  readonly #best: Int32Array;
-  readonly #rounds: Float64Array;
+  readonly #bestStepByClass: Int32Array;
+  readonly #candidateRoundByClass: Float64Array;
   #round = 0;
   readonly #candidates: number[] = [];
 
@@ -124,7 +124,7 @@ class Search {
     this.#value = history.initial;
     const answered = steps.filter(({ end }) => end < Infinity);
     this.#steps = answered;
-    this.#remaining = answered.length;
+    this.#remainingCount = answered.length;
     const size = answered.length + 1;
     this.#kinds = new Uint8Array(size);
     this.#expected = new Int32Array(size);
@@ -134,16 +134,16 @@ class Search {
     this.#next = new Int32Array(size);
     this.#previous = new Int32Array(size);
     const values = history.hasAdds ? 0 : history.values.size + 1;
-    this.#writers = new Int32Array(values);
-    this.#readers = new Int32Array(values);
-    this.#seenIn = new Float64Array(values);
+    this.#writerCounts = new Int32Array(values);
+    this.#readerCounts = new Int32Array(values);
+    this.#lastSeenInPart = new Float64Array(values);
     const classes = new Map<string, number>();
-    const classOf = ({ kind, a, b, amount }: Step) => {
+    const classify = ({ kind, a, b, amount }: Step) => {
       const key = `${kind} ${a} ${b} ${amount}`;
       let stepClass = classes.get(key);
       if (stepClass === undefined) {
         classes.set(key, stepClass = classes.size);
-        this.#open.push(null);
+        this.#unanswered.push(null);
       }
       return stepClass;
     };
@@ -153,10 +153,10 @@ class Search {
       this.#expected[at] = step.a;
       this.#starts[at] = step.start;
       this.#ends[at] = step.end;
-      this.#classes[at] = isReadOnly(step.kind) ? 0 : classOf(step);
+      this.#classes[at] = isReadOnly(step.kind) ? 0 : classify(step);
       this.#next[at] = (at + 1) % size;
       this.#previous[at] = i;
-      this.#count(step, 1);
+      this.#updateCounts(step, 1);
     });
     this.#writeEnds = new Float64Array(size + 1).fill(Infinity);
     for (let at = size - 1; at > 0; at--) {
@@ -167,16 +167,16 @@ class Search {
     this.#previous[0] = size - 1;
     for (const step of steps) {
       if (step.end < Infinity) continue;
-      const stepClass = classOf(step);
-      if (this.#open[stepClass] === null) {
-        this.#open[stepClass] = { step, starts: [], taken: 0 };
-        this.#openClasses.push(stepClass);
+      const stepClass = classify(step);
+      if (this.#unanswered[stepClass] === null) {
+        this.#unanswered[stepClass] = { step, starts: [], taken: 0 };
+        this.#unansweredClasses.push(stepClass);
       }
-      this.#open[stepClass]!.starts.push(step.start);
-      this.#count(step, 1);
+      this.#unanswered[stepClass]!.starts.push(step.start);
+      this.#updateCounts(step, 1);
     }
-    this.#best = new Int32Array(this.#open.length);
-    this.#rounds = new Float64Array(this.#open.length);
+    this.#bestStepByClass = new Int32Array(this.#unanswered.length);
+    this.#candidateRoundByClass = new Float64Array(this.#unanswered.length);
     this.#isCounter = steps.every(({ kind }) => kind === READ || kind === ADD);
     this.#direction = this.#isCounter ? counterDirection(steps) : 0;
   }
@@ -184,10 +184,10 @@ class Search {
   run(): boolean | null {
     for (;;) {
       const isStuck = !this.#takeReads();
-      if (this.#remaining === 0) return true;
-      if (!isStuck && this.#lastOpenStep() === 0) this.#dropClosedChoices();
+      if (this.#remainingCount === 0) return true;
+      if (!isStuck && this.#lastUnansweredStep() === 0) this.#dropClosedChoices();
       if (this.#budget.left < 0) return null;
-      const options = isStuck ? [] : this.#options();
+      const options = isStuck ? [] : this.#listOptions();
       if (options.length > 1 && !this.#hasFailedBefore()) this.#choose(options);
       else if (options.length === 1) this.#take(options[0]!);
       else if (!this.#backtrack()) return false;
@@ -207,9 +207,9 @@ class Search {
     this.#round++;
     /** The earliest end of a remaining step. Steps that start after it can't be next. */
     let firstEnd = Infinity;
-    let examined = 0;
+    let examinedCount = 0;
     for (let at = next[0]!; at !== 0 && starts[at]! <= firstEnd; at = next[at]!) {
-      examined++;
+      examinedCount++;
       const kind = this.#kinds[at]!;
       const a = this.#expected[at]!;
       if (kind === READ ? a === value : kind === MISS && a !== value) {
@@ -218,21 +218,21 @@ class Search {
       }
       firstEnd = Math.min(firstEnd, ends[at]!);
       if (kind === READ) {
-        if (this.#direction !== 0 && this.#isBeyond(a)) return false;
+        if (this.#direction !== 0 && this.#hasCounterPassed(a)) return false;
       } else if (kind !== MISS) this.#addCandidate(at);
     }
-    for (const stepClass of this.#openClasses) {
-      const { starts, taken } = this.#open[stepClass]!;
+    for (const stepClass of this.#unansweredClasses) {
+      const { starts, taken } = this.#unanswered[stepClass]!;
       // Past the last step the start is undefined, and the comparison is false.
-      if (starts[taken]! <= firstEnd && this.#rounds[stepClass] !== this.#round) {
+      if (starts[taken]! <= firstEnd && this.#candidateRoundByClass[stepClass] !== this.#round) {
         this.#setBest(stepClass, ~stepClass);
       }
     }
-    this.#budget.left -= examined + this.#openClasses.length;
+    this.#budget.left -= examinedCount + this.#unansweredClasses.length;
     return true;
   }
 
-  #isBeyond(expected: number): boolean {
+  #hasCounterPassed(expected: number): boolean {
     const { values } = this.#history;
     return (values.amountOf(this.#value) - values.amountOf(expected)) * this.#direction > 0;
   }
@@ -240,25 +240,27 @@ class Search {
   /** Adds a candidate, unless an equivalent one ends sooner. */
   #addCandidate(at: number): void {
     const stepClass = this.#classes[at]!;
-    if (this.#rounds[stepClass] !== this.#round) this.#setBest(stepClass, at);
-    else if (this.#ends[at]! < this.#ends[this.#best[stepClass]!]!) this.#best[stepClass] = at;
+    if (this.#candidateRoundByClass[stepClass] !== this.#round) this.#setBest(stepClass, at);
+    else if (this.#ends[at]! < this.#ends[this.#bestStepByClass[stepClass]!]!) {
+      this.#bestStepByClass[stepClass] = at;
+    }
   }
 
-  #setBest(stepClass: number, taken: number): void {
-    this.#rounds[stepClass] = this.#round;
-    this.#best[stepClass] = taken;
+  #setBest(stepClass: number, stepId: number): void {
+    this.#candidateRoundByClass[stepClass] = this.#round;
+    this.#bestStepByClass[stepClass] = stepId;
     this.#candidates.push(stepClass);
   }
 
   /** Returns the candidates that fit the current value, in the order in which to try them. */
-  #options(): number[] {
+  #listOptions(): number[] {
     const options: number[] = [];
     for (const stepClass of this.#candidates) {
-      const taken = this.#best[stepClass]!;
-      const next = this.#valueAfter(this.#stepAt(taken));
+      const stepId = this.#bestStepByClass[stepClass]!;
+      const next = this.#valueAfter(this.#stepAt(stepId));
       // An unanswered step that changes nothing is never worth taking.
-      if (next === ANY || (next === this.#value && taken < 0)) continue;
-      if (this.#mayFollowOpenStep(taken)) options.push(taken);
+      if (next === ANY || (next === this.#value && stepId < 0)) continue;
+      if (this.#mayFollowUnansweredStep(stepId)) options.push(stepId);
     }
     if (options.length < 2) return options;
     this.#budget.left -= SORT_COST * options.length;
@@ -270,27 +272,27 @@ class Search {
   }
 
   /** Whether a step may follow the last one, if that was unanswered. */
-  #mayFollowOpenStep(taken: number): boolean {
-    const last = this.#lastOpenStep();
+  #mayFollowUnansweredStep(stepId: number): boolean {
+    const last = this.#lastUnansweredStep();
     if (last === 0) return true;
-    const { kind, b } = this.#stepAt(taken);
+    const { kind, b } = this.#stepAt(stepId);
     if (!this.#history.hasAdds) return kind === SWAP;
-    return !this.#isCounter || (taken < 0 ? taken <= last : b !== ANY);
+    return !this.#isCounter || (stepId < 0 ? stepId <= last : b !== ANY);
   }
 
   /** Returns the last taken step if it was unanswered; otherwise 0. */
-  #lastOpenStep(): number {
-    return Math.min(0, this.#taken.at(-1) ?? 0);
+  #lastUnansweredStep(): number {
+    return Math.min(0, this.#takenSteps.at(-1) ?? 0);
   }
 
   /** A swap sorts first, since it needs exactly the current value. This is only a heuristic. */
-  #sortKey(taken: number): number {
-    if (taken < 0) return Infinity;
-    return this.#kinds[taken] === SWAP ? -Infinity : this.#ends[taken]!;
+  #sortKey(stepId: number): number {
+    if (stepId < 0) return Infinity;
+    return this.#kinds[stepId] === SWAP ? -Infinity : this.#ends[stepId]!;
   }
 
-  #stepAt(taken: number): Step {
-    return taken < 0 ? this.#open[~taken]!.step : this.#steps[taken - 1]!;
+  #stepAt(stepId: number): Step {
+    return stepId < 0 ? this.#unanswered[~stepId]!.step : this.#steps[stepId - 1]!;
   }
 
   /** Returns the value after a step, or ANY if the step can't be next. */
@@ -306,18 +308,18 @@ class Search {
     }
     if (kind === SWAP && a !== value) return ANY;
     if (this.#history.hasAdds || b === value) return b;
-    const readers = this.#readers[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
-    return readers > 0 && this.#writers[value] === 0 ? ANY : b;
+    const readers = this.#readerCounts[value]! - (kind === SWAP && step.end < Infinity ? 1 : 0);
+    return readers > 0 && this.#writerCounts[value] === 0 ? ANY : b;
   }
 
-  #take(taken: number): void {
-    const step = this.#stepAt(taken);
+  #take(stepId: number): void {
+    const step = this.#stepAt(stepId);
     this.#value = this.#valueAfter(step);
-    if (taken > 0) this.#remove(taken);
+    if (stepId > 0) this.#remove(stepId);
     else {
-      this.#open[~taken]!.taken++;
-      this.#count(step, -1);
-      this.#taken.push(taken);
+      this.#unanswered[~stepId]!.taken++;
+      this.#updateCounts(step, -1);
+      this.#takenSteps.push(stepId);
     }
   }
 
@@ -326,34 +328,34 @@ class Search {
     const previous = this.#previous[at]!;
     this.#next[previous] = next;
     this.#previous[next] = previous;
-    this.#remaining--;
-    this.#highest = Math.max(this.#highest, at);
-    this.#count(this.#steps[at - 1]!, -1);
-    this.#taken.push(at);
+    this.#remainingCount--;
+    this.#highestTakenIndex = Math.max(this.#highestTakenIndex, at);
+    this.#updateCounts(this.#steps[at - 1]!, -1);
+    this.#takenSteps.push(at);
   }
 
   #undoLastStep(): void {
-    const taken = this.#taken.pop()!;
-    this.#count(this.#stepAt(taken), 1);
-    if (taken < 0) {
-      this.#open[~taken]!.taken--;
+    const stepId = this.#takenSteps.pop()!;
+    this.#updateCounts(this.#stepAt(stepId), 1);
+    if (stepId < 0) {
+      this.#unanswered[~stepId]!.taken--;
       return;
     }
-    this.#next[this.#previous[taken]!] = taken;
-    this.#previous[this.#next[taken]!] = taken;
-    this.#remaining++;
+    this.#next[this.#previous[stepId]!] = stepId;
+    this.#previous[this.#next[stepId]!] = stepId;
+    this.#remainingCount++;
   }
 
-  #count({ kind, a, b, end }: Step, change: 1 | -1): void {
+  #updateCounts({ kind, a, b, end }: Step, change: 1 | -1): void {
     if (this.#history.hasAdds) return;
-    if (b !== ANY) this.#writers[b]! += change;
-    if (a !== ANY && kind !== MISS && end < Infinity) this.#readers[a]! += change;
+    if (b !== ANY) this.#writerCounts[b]! += change;
+    if (a !== ANY && kind !== MISS && end < Infinity) this.#readerCounts[a]! += change;
   }
 
   /** Drops the choice points that never need to be revisited. */
   #dropClosedChoices(): void {
     for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
-      const taken = this.#taken.length;
+      const taken = this.#takenSteps.length;
       if (taken < choice.recheckAt) return;
       choice.recheckAt = taken + Math.ceil((taken - choice.taken) / 4);
       // If the steps since this choice aren't closed, neither are those since an earlier one.
@@ -365,27 +367,31 @@ class Search {
   }
 
   /** Whether the steps taken since a choice are a closed part. */
-  #isClosed(choice: Choice): boolean {
-    const seenIn = this.#seenIn;
-    const part = ++this.#part;
-    seenIn[choice.value] = part;
+  #isClosed(choice: ChoicePoint): boolean {
+    const lastSeenInPart = this.#lastSeenInPart;
+    const partId = ++this.#partId;
+    lastSeenInPart[choice.value] = partId;
     let lastEnd = -Infinity;
-    for (let i = choice.taken; i < this.#taken.length; i++) {
-      const { b, end } = this.#stepAt(this.#taken[i]!);
+    for (let i = choice.taken; i < this.#takenSteps.length; i++) {
+      const { b, end } = this.#stepAt(this.#takenSteps[i]!);
       if (b === ANY) continue;
-      seenIn[b] = part;
+      lastSeenInPart[b] = partId;
       lastEnd = Math.max(lastEnd, end);
     }
-    for (const stepClass of this.#openClasses) {
-      const { step: { a }, starts, taken } = this.#open[stepClass]!;
-      if (a !== ANY && seenIn[a] === part && taken < starts.length) return false;
+    for (const stepClass of this.#unansweredClasses) {
+      const { step: { a }, starts, taken } = this.#unanswered[stepClass]!;
+      if (a !== ANY && lastSeenInPart[a] === partId && taken < starts.length) return false;
     }
     const nextEnd = this.#writeEnds[this.#firstAfter(lastEnd)]!;
     for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= nextEnd; at = this.#next[at]!) {
       this.#budget.left--;
       const a = this.#expected[at]!;
       if (a === ANY) continue;
-      if (this.#kinds[at] !== MISS ? seenIn[a] === part : this.#mayObserve(a, this.#ends[at]!)) {
+      if (
+        this.#kinds[at] !== MISS
+          ? lastSeenInPart[a] === partId
+          : this.#mayObserve(a, this.#ends[at]!)
+      ) {
         return false;
       }
     }
@@ -395,9 +401,9 @@ class Search {
   /** Whether a value is the current one, or can be written again by this time. */
   #mayObserve(value: number, end: number): boolean {
     if (value === this.#value) return true;
-    if (this.#writers[value] === 0) return false;
-    for (const stepClass of this.#openClasses) {
-      if (this.#open[stepClass]!.step.b === value) return true;
+    if (this.#writerCounts[value] === 0) return false;
+    for (const stepClass of this.#unansweredClasses) {
+      if (this.#unanswered[stepClass]!.step.b === value) return true;
     }
     for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= end; at = this.#next[at]!) {
       this.#budget.left--;
@@ -407,10 +413,10 @@ class Search {
   }
 
   /** Like `#isClosed`, for a counter. */
-  #isCounterClosed(choice: Choice): boolean {
+  #isCounterClosed(choice: ChoicePoint): boolean {
     let lastEnd = -Infinity;
-    for (let i = choice.taken; i < this.#taken.length; i++) {
-      const { kind, end } = this.#stepAt(this.#taken[i]!);
+    for (let i = choice.taken; i < this.#takenSteps.length; i++) {
+      const { kind, end } = this.#stepAt(this.#takenSteps[i]!);
       if (kind === ADD) lastEnd = Math.max(lastEnd, end);
     }
     for (let at = this.#next[0]!; at !== 0 && this.#starts[at]! <= lastEnd; at = this.#next[at]!) {
@@ -428,8 +434,8 @@ class Search {
   #choose(options: readonly number[]): void {
     this.#choices.push({
       value: this.#value,
-      taken: this.#taken.length,
-      highest: this.#highest,
+      taken: this.#takenSteps.length,
+      highest: this.#highestTakenIndex,
       recheckAt: 0,
       options,
       tried: 1,
@@ -440,9 +446,9 @@ class Search {
   /** Backtracks to the last choice with an untried option, and takes that option. */
   #backtrack(): boolean {
     for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
-      while (this.#taken.length > choice.taken) this.#undoLastStep();
+      while (this.#takenSteps.length > choice.taken) this.#undoLastStep();
       this.#value = choice.value;
-      this.#highest = choice.highest;
+      this.#highestTakenIndex = choice.highest;
       choice.recheckAt = 0;
       if (choice.tried < choice.options.length) {
         this.#take(choice.options[choice.tried++]!);
@@ -451,14 +457,14 @@ class Search {
       this.#choices.pop();
       const state = this.#stateKey();
       this.#budget.left -= state.length; // Memory is charged too: each character counts as a step.
-      this.#failed.add(state);
+      this.#failedStates.add(state);
     }
     return false;
   }
 
   /** Whether the current state has failed before. */
   #hasFailedBefore(): boolean {
-    return this.#failed.size > 0 && this.#failed.has(this.#stateKey());
+    return this.#failedStates.size > 0 && this.#failedStates.has(this.#stateKey());
   }
 
   /**
@@ -466,13 +472,15 @@ class Search {
    * highest taken one, and the listed ones before it.
    */
   #stateKey(): string {
-    const units = [this.#value, this.#highest, this.#lastOpenStep()];
-    for (let at = this.#next[0]!; at !== 0 && at < this.#highest; at = this.#next[at]!) {
-      units.push(at);
+    const keyParts = [this.#value, this.#highestTakenIndex, this.#lastUnansweredStep()];
+    for (let at = this.#next[0]!; at !== 0 && at < this.#highestTakenIndex; at = this.#next[at]!) {
+      keyParts.push(at);
     }
-    units.push(0);
-    for (const stepClass of this.#openClasses) units.push(this.#open[stepClass]!.taken);
-    return units.join();
+    keyParts.push(0);
+    for (const stepClass of this.#unansweredClasses) {
+      keyParts.push(this.#unanswered[stepClass]!.taken);
+    }
+    return keyParts.join();
   }
 }
 

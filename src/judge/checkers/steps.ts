@@ -8,15 +8,15 @@
 import { canonicalJson } from "../../base/json_text.ts";
 import type { Operation } from "../history/operation.ts";
 
-/** Observes the value `a`. */
+/** Observes `expectedValue`. */
 export const READ = 0;
-/** Observes a value other than `a`: a failed `cas`. */
+/** Observes a value other than `expectedValue`: a failed `cas`. */
 export const MISS = 1;
-/** Writes `b`. */
+/** Writes `newValue`. */
 export const PUT = 2;
-/** Observes `a`, and writes `b`. */
+/** Observes `expectedValue`, and writes `newValue`. */
 export const SWAP = 3;
-/** Adds `amount`, and then observes `b`, unless that is {@linkcode ANY}. */
+/** Adds `amount`, and then observes `newValue`, unless that is {@linkcode ANY}. */
 export const ADD = 4;
 
 /** Stands for no value, or any value. */
@@ -28,7 +28,9 @@ export interface Step {
   readonly a: number;
   readonly b: number;
   readonly amount: number;
-  /** The interval in which the step took effect. With an infinite end, it may never have. */
+  /**
+   * The interval in which the step took effect. If `end` is infinite, it may have had no effect.
+   */
   readonly start: number;
   readonly end: number;
 }
@@ -47,9 +49,9 @@ export interface Steps {
 
 /** Interns a key's values as numbers. */
 export class ValueTable {
-  readonly #simple = new Map<unknown, number>();
+  readonly #primitiveIds = new Map<unknown, number>();
   /** The numbers of objects and arrays, by their canonical text. */
-  #composed: Map<string, number> | null = null;
+  #objectIds: Map<string, number> | null = null;
   readonly #values: unknown[] = [];
 
   get size(): number {
@@ -59,10 +61,10 @@ export class ValueTable {
   /** Returns the number of a value. Equal values have the same number. */
   numberOf(value: unknown): number {
     if (typeof value !== "object" || value === null) {
-      return this.#number(this.#simple, value, value);
+      return this.#intern(this.#primitiveIds, value, value);
     }
-    this.#composed ??= new Map();
-    return this.#number(this.#composed, canonicalJson(value), value);
+    this.#objectIds ??= new Map();
+    return this.#intern(this.#objectIds, canonicalJson(value), value);
   }
 
   /** Returns a value's numeric amount, or NaN if nothing can be added to it. */
@@ -71,11 +73,11 @@ export class ValueTable {
     return value === null ? 0 : typeof value === "number" ? value : NaN;
   }
 
-  #number<Key>(numbers: Map<Key, number>, key: Key, value: unknown): number {
-    let number = numbers.get(key);
+  #intern<Key>(ids: Map<Key, number>, key: Key, value: unknown): number {
+    let number = ids.get(key);
     if (number === undefined) {
       number = this.#values.length;
-      numbers.set(key, number);
+      ids.set(key, number);
       this.#values.push(value);
     }
     return number;
@@ -120,41 +122,41 @@ function toStep(operation: Operation, numberOf: (value: unknown) => number): Ste
   const { op, start, end } = operation;
   const isAnswered = end < Infinity;
   let kind: Step["kind"] = PUT;
-  let a = ANY;
-  let b = ANY;
+  let expectedValue = ANY;
+  let newValue = ANY;
   let amount = 0;
   switch (op) {
     case "get":
       if (!isAnswered) return null;
       kind = READ;
-      a = numberOf(operation.value);
+      expectedValue = numberOf(operation.value);
       break;
     case "put":
-      b = numberOf(operation.value);
+      newValue = numberOf(operation.value);
       break;
     case "delete":
-      b = numberOf(null);
+      newValue = numberOf(null);
       break;
     case "add": {
       const { value, result } = operation;
       kind = ADD;
       amount = Number(value);
-      if (isAnswered && result !== undefined && result !== null) b = numberOf(result);
+      if (isAnswered && result !== undefined && result !== null) newValue = numberOf(result);
       break;
     }
     case "cas":
-      a = numberOf(operation.old);
+      expectedValue = numberOf(operation.old);
       if (isAnswered && operation.result !== true) {
         kind = MISS;
         break;
       }
       kind = SWAP;
-      b = numberOf(operation.value);
-      if (a !== b) break;
+      newValue = numberOf(operation.value);
+      if (expectedValue !== newValue) break;
       // Swapping a value for itself is a read.
       if (!isAnswered) return null;
       kind = READ;
-      b = ANY;
+      newValue = ANY;
   }
-  return { operation, kind, a, b, amount, start, end };
+  return { operation, kind, a: expectedValue, b: newValue, amount, start, end };
 }

@@ -21,15 +21,15 @@ const EXIT_CODES: Readonly<Record<Outcome, number>> = {
 
 /** Checks the history in the files, and returns the exit code. */
 export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Promise<number> {
-  const history = await read(files, terminal);
+  const history = await readHistory(files, terminal);
   const { operations, cutLines } = history;
   terminal.progress(`Checking ${plural(operations.length, "operation")}`);
   const verdict = checkLinearizability(operations);
   terminal.progress("");
   reportUnreadable(history, terminal);
-  const doubt = findDoubt(history, verdict);
-  const outcome = doubt === null ? verdict.outcome : "inconclusive";
-  const facts = {
+  const inconclusiveReason = findInconclusiveReason(history, verdict);
+  const outcome = inconclusiveReason === null ? verdict.outcome : "inconclusive";
+  const counts = {
     operations: operations.length,
     clients: new Set(operations.map(({ client }) => client)).size,
     keys: new Set(operations.map(({ key }) => key)).size,
@@ -38,25 +38,25 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
   };
   terminal.event({
     event: "judgement",
-    ...facts,
+    ...counts,
     outcome,
-    reason: doubt,
+    reason: inconclusiveReason,
     ...(cutLines.length === 0 ? {} : { cut: cutLines.map(({ file, line }) => ({ file, line })) }),
     violatedKeys: verdict.violatedKeys.length,
     undecidedKeys: verdict.undecidedKeys.length,
     violations: verdict.violations.map((violation) => ({
       ...violation,
-      operations: violation.operations.map(toLogged),
+      operations: violation.operations.map(toLogRecord),
     })),
   });
   terminal.print(
-    `${plural(facts.operations, "operation")} by ${plural(facts.clients, "client")} on ` +
-      `${plural(facts.keys, "key")}: ${
-        facts.unanswered.toLocaleString("en-US")
+    `${plural(counts.operations, "operation")} by ${plural(counts.clients, "client")} on ` +
+      `${plural(counts.keys, "key")}: ${
+        counts.unanswered.toLocaleString("en-US")
       } without an answer, ` +
-      `${facts.failed.toLocaleString("en-US")} failed.`,
+      `${counts.failed.toLocaleString("en-US")} failed.`,
   );
-  terminal.result(describe(outcome, doubt, verdict, terminal));
+  terminal.result(formatVerdict(outcome, inconclusiveReason, verdict, terminal));
   for (const { file, line } of cutLines) {
     terminal.result(
       `${file}:${line}: the last line is cut off, so the verdict doesn't cover all of it.`,
@@ -65,7 +65,7 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
   return EXIT_CODES[outcome];
 }
 
-async function read(files: readonly string[], terminal: Terminal): Promise<OperationReader> {
+async function readHistory(files: readonly string[], terminal: Terminal): Promise<OperationReader> {
   try {
     return await readOperations(files, (file) => terminal.progress(`Reading ${file}`));
   } catch (error) {
@@ -74,7 +74,7 @@ async function read(files: readonly string[], terminal: Terminal): Promise<Opera
 }
 
 /** Returns why the files are insufficient for a verdict, or null if they are sufficient. */
-function findDoubt(
+function findInconclusiveReason(
   { operations, unreadable, cutLines }: OperationReader,
   { outcome, undecidedKeys }: LinearizabilityVerdict,
 ): string | null {
@@ -89,11 +89,12 @@ function findDoubt(
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }
   // An operation without an answer can explain a result, but can't contradict one.
-  const cut = cutLines.filter(({ mayExplain }) => mayExplain).length;
-  if (cut > 0 && outcome === "violated") {
+  const truncatedCount = cutLines.filter(({ mayExplain }) => mayExplain).length;
+  if (truncatedCount > 0 && outcome === "violated") {
     return `${
-      plural(cut, "file")
-    } broke off in the middle of a line, which may be the missing piece`;
+      plural(truncatedCount, "file")
+    } ended in the middle of a line, which may be the missing ` +
+      "piece";
   }
   if (outcome !== "inconclusive") return null;
   return `the operations on ${undecidedKeys[0]} ${
@@ -112,25 +113,27 @@ function mixesEncodings(operations: readonly Operation[]): boolean {
     hasText((text) => text.isWellFormed() && /\P{ASCII}/u.test(text));
 }
 
-function describe(
+function formatVerdict(
   outcome: Outcome,
-  doubt: string | null,
+  inconclusiveReason: string | null,
   { violations, violatedKeys }: LinearizabilityVerdict,
   terminal: Terminal,
 ): string {
   const sentences = violations.map(({ sentence }) => `${sentence}.`);
-  const others = violatedKeys.length - violations.length;
-  if (others > 0) sentences.push(`${plural(others, "other key")} had wrong answers, too.`);
+  const unexplainedCount = violatedKeys.length - violations.length;
+  if (unexplainedCount > 0) {
+    sentences.push(`${plural(unexplainedCount, "other key")} had wrong answers, too.`);
+  }
   if (outcome === "holds") {
     return `${terminal.green("Linearizable")}: all answers fit one order of the operations.`;
   }
   const title = outcome === "violated"
     ? terminal.red("Not linearizable")
-    : `${terminal.bold("Inconclusive")}: ${doubt}`;
+    : `${terminal.bold("Inconclusive")}: ${inconclusiveReason}`;
   return sentences.length === 0 ? `${title}.` : [`${title}:`, ...sentences].join("\n");
 }
 
 /** Converts an operation back to the form in which its client logged it. */
-function toLogged({ end, failed, ...request }: Operation): Readonly<Record<string, unknown>> {
+function toLogRecord({ end, failed, ...request }: Operation): Readonly<Record<string, unknown>> {
   return { ...request, ...end < Infinity ? { end } : {}, ...failed ? { failed } : {} };
 }

@@ -23,9 +23,9 @@ const MAX_AMOUNT = 2 ** 31;
 /** Values nested more deeply than this aren't compared. */
 const MAX_DEPTH = 100;
 /** Placeholder values for the fields that are missing from a truncated line. */
-const ANY_OPERATION = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
+const PLACEHOLDER_FIELDS = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
 /** Field names that clients may use by accident instead of `end`. */
-const MISNAMED_END =
+const MISNAMED_END_PATTERN =
   /^(?:end|finish|stop|done|complete?|return)(?:ed)?[_ -]?(?:at|time|ts|[mun]s)?$/i;
 
 /** A truncated last line: its writer was killed, or is still writing. */
@@ -43,15 +43,15 @@ export class OperationReader {
   readonly problems: Problem[] = [];
   /** The total number of unreadable lines. */
   unreadable = 0;
-  /** At most one for each file. */
+  /** At most one per file. */
   readonly cutLines: TruncatedLine[] = [];
   /** Maps each request that has no response yet to its index in `operations`. */
-  readonly #pending = new Map<string, number>();
+  readonly #pendingRequests = new Map<string, number>();
   /**
-   * The pending requests that already have a result, by index. That is an error unless the response
-   * follows.
+   * The pending requests that already have a result, by index. Each is an error unless its response
+   * is logged later.
    */
-  readonly #contradictory = new Map<number, Problem>();
+  readonly #resultsWithoutEnd = new Map<number, Problem>();
 
   /** Reads a UTF-8 file; `file` is its name in error reports. */
   async read(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
@@ -63,14 +63,14 @@ export class OperationReader {
         const reason = this.#readLine(text, file, line);
         if (reason === null) continue;
         const isTruncated = !isTerminated && text !== null && this.#readTruncated(text, file, line);
-        if (!isTruncated) this.#refuse({ file, line, reason });
+        if (!isTruncated) this.#addProblem({ file, line, reason });
       }
     }
-    for (const problem of this.#contradictory.values()) this.#refuse(problem);
-    this.#contradictory.clear();
+    for (const problem of this.#resultsWithoutEnd.values()) this.#addProblem(problem);
+    this.#resultsWithoutEnd.clear();
   }
 
-  #refuse(problem: Problem): void {
+  #addProblem(problem: Problem): void {
     this.unreadable++;
     if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
   }
@@ -82,15 +82,17 @@ export class OperationReader {
       const fields = parseRecord(text, "operation");
       const duplicate = findDuplicateKey(text, fields);
       if (duplicate !== null) {
-        return `${JSON.stringify(duplicate.slice(0, SHOWN_LENGTH))} occurs twice: write it once`;
+        return `${
+          JSON.stringify(duplicate.slice(0, MAX_QUOTED_LENGTH))
+        } occurs twice: write it once`;
       }
       const operation = toOperation(fields);
       this.#add(operation);
-      const answer = answerWithoutEnd(operation);
+      const answer = findResultWithoutEnd(operation);
       if (answer !== null) {
         const reason =
           `"${answer}" is an answer, but there is no "end": add it, or remove "${answer}"`;
-        this.#contradictory.set(this.operations.length - 1, { file, line, reason });
+        this.#resultsWithoutEnd.set(this.operations.length - 1, { file, line, reason });
       }
       return null;
     } catch (error) {
@@ -102,16 +104,23 @@ export class OperationReader {
   #add(operation: Operation): void {
     const { client, op, key, value, old, start, end, failed } = operation;
     const isPending = end === Infinity && !failed;
-    if (isPending || this.#pending.size > 0) {
-      const asked = JSON.stringify([client, op, key, op === "get" ? null : value, old, start]);
-      const index = this.#pending.get(asked);
+    if (isPending || this.#pendingRequests.size > 0) {
+      const pendingRequest = JSON.stringify([
+        client,
+        op,
+        key,
+        op === "get" ? null : value,
+        old,
+        start,
+      ]);
+      const index = this.#pendingRequests.get(pendingRequest);
       if (index !== undefined && !isPending) {
         this.operations[index] = operation;
-        this.#pending.delete(asked);
-        this.#contradictory.delete(index);
+        this.#pendingRequests.delete(pendingRequest);
+        this.#resultsWithoutEnd.delete(index);
         return;
       }
-      if (isPending) this.#pending.set(asked, this.operations.length);
+      if (isPending) this.#pendingRequests.set(pendingRequest, this.operations.length);
     }
     this.operations.push(operation);
   }
@@ -124,27 +133,27 @@ export class OperationReader {
     const fields = parseTruncatedRecord(text);
     if (fields === null) return false;
     const { end: _end, result: _result, ...request } = fields;
-    if (tryOperation({ ...ANY_OPERATION, ...request }) === null) return false;
-    const answered = isNumber(fields.end) ? tryOperation(fields) : null;
-    const asked = tryOperation({ start: 0, ...request });
+    if (tryOperation({ ...PLACEHOLDER_FIELDS, ...request }) === null) return false;
+    const answeredOperation = isNumber(fields.end) ? tryOperation(fields) : null;
+    const pendingRequest = tryOperation({ start: 0, ...request });
     const isRead = fields.op === "get"; // A read without a response carries no information.
-    if (answered !== null) this.#add(answered);
-    else if (asked !== null && !isRead) {
-      this.#add("start" in request ? asked : { ...asked, start: -Infinity });
+    if (answeredOperation !== null) this.#add(answeredOperation);
+    else if (pendingRequest !== null && !isRead) {
+      this.#add("start" in request ? pendingRequest : { ...pendingRequest, start: -Infinity });
     }
     // A response may have been followed by `"failed":true`, and an unknown request may be any
     // write.
     this.cutLines.push({
       file,
       line,
-      mayExplain: answered !== null || (asked === null && !isRead),
+      mayExplain: answeredOperation !== null || (pendingRequest === null && !isRead),
     });
     return true;
   }
 }
 
 /** Returns the field that holds a result although the operation has no `end`, or null. */
-function answerWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
+function findResultWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
   if (end !== Infinity || failed) return null;
   if (op === "get") return (value ?? null) === null ? null : "value";
   const hasResult = op === "cas" ? result === true : op === "add" && isNumber(result);
@@ -164,30 +173,32 @@ function tryOperation(fields: JsonObject): Operation | null {
 /** @throws {SyntaxError} naming the field, if the fields aren't a valid operation. */
 function toOperation(fields: JsonObject): Operation {
   const { op, value, old, result, start, end = null, failed = false } = fields;
-  if (!isKind(op)) refuse("op", fields, `not one of ${OPERATION_KINDS.join(", ")}`);
+  if (!isOperationKind(op)) {
+    throwFieldError("op", fields, `not one of ${OPERATION_KINDS.join(", ")}`);
+  }
   const client = toName("client", fields);
   const key = toName("key", fields);
-  if (!isNumber(start)) refuse("start", fields, "not a number");
-  if (end !== null && !isNumber(end)) refuse("end", fields, "not a number");
-  if (end !== null && end < start) refuse("end", fields, `before "start": ${start}`);
-  if (typeof failed !== "boolean") refuse("failed", fields, "neither true nor false");
+  if (!isNumber(start)) throwFieldError("start", fields, "not a number");
+  if (end !== null && !isNumber(end)) throwFieldError("end", fields, "not a number");
+  if (end !== null && end < start) throwFieldError("end", fields, `before "start": ${start}`);
+  if (typeof failed !== "boolean") throwFieldError("failed", fields, "neither true nor false");
   if (!("end" in fields) && !failed) {
-    const name = Object.keys(fields).find((each) =>
-      isNumber(fields[each]) && MISNAMED_END.test(each)
+    const name = Object.keys(fields).find((field) =>
+      isNumber(fields[field]) && MISNAMED_END_PATTERN.test(field)
     );
     if (name !== undefined) throw new SyntaxError(`"end" is missing: rename "${name}"`);
   }
   const isAnswered = end !== null && !failed;
   if (op === "add") {
     if (!isIntegerIn(value, -MAX_AMOUNT, MAX_AMOUNT)) {
-      refuse("value", fields, `not a whole number up to ${MAX_AMOUNT}`);
+      throwFieldError("value", fields, `not an integer up to ${MAX_AMOUNT}`);
     }
     if (result !== undefined) checkValue("result", fields);
   } else if (op !== "delete" && (op !== "get" || isAnswered)) checkValue("value", fields);
   if (op === "cas") {
     checkValue("old", fields);
     if (isAnswered && typeof result !== "boolean") {
-      refuse("result", fields, "neither true (the value was replaced) nor false");
+      throwFieldError("result", fields, "neither true (the value was replaced) nor false");
     }
   }
   return {
@@ -211,7 +222,7 @@ function exactOrUndefined(value: unknown): unknown {
   return isExact(value, MAX_DEPTH) ? value : undefined;
 }
 
-function isKind(op: unknown): op is OperationKind {
+function isOperationKind(op: unknown): op is OperationKind {
   return (OPERATION_KINDS as readonly unknown[]).includes(op);
 }
 
@@ -223,7 +234,7 @@ function toName(name: "client" | "key", fields: JsonObject): string {
   const value = fields[name];
   if (typeof value === "string") return value;
   if (isNumber(value)) return String(value);
-  refuse(name, fields, "neither a text nor a number");
+  throwFieldError(name, fields, "neither a string nor a number");
 }
 
 /** Throws if a value is missing or can't be compared exactly. */
@@ -233,7 +244,7 @@ function checkValue(name: string, fields: JsonObject): void {
     throw new SyntaxError(`"${name}" is missing: write null if there was no value`);
   }
   if (isExact(value, MAX_DEPTH)) return;
-  refuse(name, fields, "a number beyond 2^53 or nested too deeply: write it as a text");
+  throwFieldError(name, fields, "a number beyond 2^53 or nested too deeply: write it as a string");
 }
 
 function isExact(value: unknown, depth: number): boolean {
@@ -242,14 +253,16 @@ function isExact(value: unknown, depth: number): boolean {
   return depth > 0 && Object.values(value).every((part) => isExact(part, depth - 1));
 }
 
-const SHOWN_LENGTH = 40;
+const MAX_QUOTED_LENGTH = 40;
 
 /** Throws an error that shows a field's value and what is wrong with it. */
-function refuse(name: string, fields: JsonObject, fault: string): never {
+function throwFieldError(name: string, fields: JsonObject, problem: string): never {
   const value = fields[name];
   if (value === undefined) throw new SyntaxError(`"${name}" is missing`);
-  const isComposed = typeof value === "object" && value !== null;
-  const text = !isComposed ? JSON.stringify(value) : Array.isArray(value) ? "a list" : "an object";
-  const shown = text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH - 3)}...` : text;
-  throw new SyntaxError(`"${name}" is ${shown}, ${fault}`);
+  const isObject = typeof value === "object" && value !== null;
+  const text = !isObject ? JSON.stringify(value) : Array.isArray(value) ? "a list" : "an object";
+  const excerpt = text.length > MAX_QUOTED_LENGTH
+    ? `${text.slice(0, MAX_QUOTED_LENGTH - 3)}...`
+    : text;
+  throw new SyntaxError(`"${name}" is ${excerpt}, ${problem}`);
 }

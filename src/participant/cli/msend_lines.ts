@@ -13,7 +13,7 @@ import type { Coordinators } from "../../persistent/host/coordinator_selector.ts
 import { MAX_TEXT_BYTES } from "../../persistent/protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
 
-const PROGRESS_MS = 200;
+const PROGRESS_INTERVAL_MS = 200;
 
 export interface MsendOptions {
   readonly id: string;
@@ -41,28 +41,31 @@ export async function msendLines(
     onCause: (cause) => tracker.warnOfRetry(cause),
   });
   const lines = new LineReader(terminal.input, MAX_TEXT_BYTES + 2, BYTE_DECODER);
-  const prefix = newRequestId();
-  const timer = setInterval(() => tracker.showProgress(), PROGRESS_MS);
-  const answers = new Set<Promise<void>>();
+  const requestPrefix = newRequestId();
+  const timer = setInterval(() => tracker.showProgress(), PROGRESS_INTERVAL_MS);
+  const pendingReplies = new Set<Promise<void>>();
   let onlyLine = "";
   try {
-    for (let number = 1; !tracker.hasFailed; number++) {
+    for (let lineNumber = 1; !tracker.hasFailed; lineNumber++) {
       const text = await lines.next(signals.stop);
       if (text === null) break;
-      onlyLine = number === 1 ? text : "";
+      onlyLine = lineNumber === 1 ? text : "";
       const payload = Buffer.from(text, "latin1"); // Latin-1 recovers the exact bytes, whether or not they are UTF-8.
       if (payload.length > MAX_TEXT_BYTES) {
-        tracker.fail(number, `a message has at most ${MAX_TEXT_BYTES} bytes`);
+        tracker.fail(lineNumber, `a message must not exceed ${MAX_TEXT_BYTES} bytes`);
         break;
       }
       await stream.waitForCapacity();
       if (tracker.hasFailed) break;
-      const request = `${prefix}-${number}`;
-      const answer = tracker.track(number, stream.send({ type: "msend", request, id, payload }));
-      answers.add(answer);
-      void answer.then(() => answers.delete(answer));
+      const request = `${requestPrefix}-${lineNumber}`;
+      const answer = tracker.track(
+        lineNumber,
+        stream.send({ type: "msend", request, id, payload }),
+      );
+      pendingReplies.add(answer);
+      void answer.then(() => pendingReplies.delete(answer));
     }
-    await Promise.all(answers);
+    await Promise.all(pendingReplies);
     if (onlyLine.includes("\r")) {
       const advice = "if it has several lines, convert it with tr '\\r' '\\n'";
       terminal.warn(`stdin is one message, since a CR alone ends no line; ${advice}`);
@@ -78,11 +81,11 @@ export async function msendLines(
 class SendTracker {
   readonly #terminal: Terminal;
   readonly #startedAt = performance.now();
-  #acknowledged = 0;
+  #acknowledgedCount = 0;
   /** The number of lines that were neither acknowledged nor refused. */
-  #unknown = 0;
-  #first: number | null = null;
-  #last: number | null = null;
+  #unknownCount = 0;
+  #firstSeq: number | null = null;
+  #lastSeq: number | null = null;
   #failure: string | null = null;
 
   constructor(terminal: Terminal) {
@@ -103,11 +106,11 @@ class SendTracker {
     try {
       const reply = await answer;
       if (reply.type === "error") return this.fail(line, reply.reason);
-      this.#acknowledged++;
-      this.#first ??= reply.seq;
-      this.#last = reply.seq;
+      this.#acknowledgedCount++;
+      this.#firstSeq ??= reply.seq;
+      this.#lastSeq = reply.seq;
     } catch (error) {
-      this.#unknown++;
+      this.#unknownCount++;
       this.fail(line, (error as Error).message);
     }
   }
@@ -118,26 +121,28 @@ class SendTracker {
 
   showProgress(): void {
     const seconds = (performance.now() - this.#startedAt) / 1000;
-    const rate = Math.round(this.#acknowledged / seconds);
-    this.#terminal.progress(`${this.#acknowledged} messages stored, ${rate} a second`);
+    const rate = Math.round(this.#acknowledgedCount / seconds);
+    this.#terminal.progress(`${this.#acknowledgedCount} messages stored, ${rate} a second`);
   }
 
   /** Reports the result, and returns the exit code. */
   finish(): number {
     this.#terminal.progress("");
-    const messages = this.#acknowledged;
-    const fields = { messages, first: this.#first, last: this.#last };
-    const numbers = messages === 0 ? "" : `, numbers ${this.#first} to ${this.#last}`;
+    const messages = this.#acknowledgedCount;
+    const fields = { messages, first: this.#firstSeq, last: this.#lastSeq };
+    const rangeNote = messages === 0 ? "" : `, numbers ${this.#firstSeq} to ${this.#lastSeq}`;
     const count = messages === 1 ? "1 message" : `${messages} messages`;
     if (this.#failure === null) {
       this.#terminal.event({ event: "ok", command: "msend", ...fields });
-      this.#terminal.print(`${this.#terminal.green("ok:")} ${count} stored${numbers}`);
+      this.#terminal.print(`${this.#terminal.green("ok:")} ${count} stored${rangeNote}`);
       return 0;
     }
-    const unknown = this.#unknown === 0 ? "" : `; ${this.#unknown} more may or may not be stored`;
+    const unknownNote = this.#unknownCount === 0
+      ? ""
+      : `; ${this.#unknownCount} more may or may not be stored`;
     const event = { event: "error", command: "msend", reason: this.#failure };
-    this.#terminal.event({ ...event, ...fields, unknown: this.#unknown });
-    this.#terminal.error(`msend: ${this.#failure} (${count} stored${numbers}${unknown})`);
+    this.#terminal.event({ ...event, ...fields, unknown: this.#unknownCount });
+    this.#terminal.error(`msend: ${this.#failure} (${count} stored${rangeNote}${unknownNote})`);
     return 1;
   }
 }

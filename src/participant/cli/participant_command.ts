@@ -16,7 +16,7 @@ import { anyText, valueParser } from "../../cli/values/value_parser.ts";
 import { memberId } from "../../persistent/cli/persistent_config.ts";
 import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
 
-const CONFIG = valueParser({
+const CONFIG_PARSER = valueParser({
   metavar: "CONFIG",
   example: "a.conf",
   parse: parsePath,
@@ -25,7 +25,7 @@ const CONFIG = valueParser({
 });
 
 /** Accepts any text, so that a user who types a command here gets a helpful error. */
-const ACTION = valueParser({
+const ACTION_PARSER = valueParser({
   metavar: "msend",
   example: "msend",
   parse: String,
@@ -33,31 +33,31 @@ const ACTION = valueParser({
   complete: () => ["msend"],
 });
 
-const PART_BYTES = { min: 1024, max: 1024 * 2 ** 30 };
+const ROTATION_SIZE_LIMITS = { min: 1024, max: 1024 * 2 ** 30 };
 
-const ROTATION = valueParser<number | "daily">({
+const ROTATION_PARSER = valueParser<number | "daily">({
   metavar: "WHEN",
   example: "daily",
   parse(text) {
     if (text === "daily") return text;
-    if (/^\d/.test(text)) return parseByteSize(text, PART_BYTES);
+    if (/^\d/.test(text)) return parseByteSize(text, ROTATION_SIZE_LIMITS);
     throw new SyntaxError(`expected daily, or a size such as 100MiB, got ${quote(text)}`);
   },
-  format: (when) => when === "daily" ? when : formatByteSize(when),
+  format: (rotation) => rotation === "daily" ? rotation : formatByteSize(rotation),
   complete: () => ["daily"],
 });
 
 const parser = merge(
   object("Arguments", {
-    config: maybeArgument(CONFIG, "A file with the ID, the log file and the coordinator"),
-    action: optional(argument(ACTION, { hidden: true })),
+    config: maybeArgument(CONFIG_PARSER, "A file with the ID, the log file and the coordinator"),
+    action: optional(argument(ACTION_PARSER, { hidden: true })),
   }),
   object("Options", {
     id: maybe("--id", memberId(), "The participant's ID, unique in the group"),
     log: maybe("--log", file(), "The file to log messages to; an existing log is continued"),
     rotate: maybe(
       "--rotate",
-      ROTATION,
+      ROTATION_PARSER,
       "Start a new log file daily (UTC), or at a size such as 100MiB; the earlier files stay " +
         "next to it, and mpcomm log reads them all",
     ),

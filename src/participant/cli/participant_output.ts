@@ -18,7 +18,7 @@ import type {
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 
 /** The bytes that `printable` leaves unchanged. */
-const PLAIN = printableAscii();
+const PRINTABLE_BYTES = printableAscii();
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -38,12 +38,12 @@ export function lossEvent(loss: LossMarker): Record<string, unknown> {
 }
 
 export class ParticipantOutput extends SessionOutput {
-  /** Whether an outage has been reported, but not yet its end. */
+  /** Whether an outage has been reported and its end hasn't been yet. */
   #isOutageReported = false;
-  #log = "";
-  /** The latest sender, and its cached label. */
-  #sender = "";
-  #label = "";
+  #logPath = "";
+  /** The label is cached, because consecutive messages often have the same sender. */
+  #lastSender = "";
+  #senderLabel = "";
 
   /** Prints the initial state. */
   ready(
@@ -54,7 +54,7 @@ export class ParticipantOutput extends SessionOutput {
     log: string,
   ): void {
     this.event({ event: "ready", id: this.self, state, logged, queued });
-    this.#log = log;
+    this.#logPath = log;
     if (lockError !== null) return this.terminal.error(`--log: ${lockError}`);
     const summary = state === "offline"
       ? `${this.self} has ${describeLogged(logged)} in ${log}; join continues there`
@@ -71,8 +71,8 @@ export class ParticipantOutput extends SessionOutput {
   report(event: ParticipantEvent): void {
     switch (event.type) {
       case "message":
-        if (this.interactive) this.#message(event.message);
-        else this.#print(event.message);
+        if (this.interactive) this.#printChatMessage(event.message);
+        else this.#bufferMessage(event.message);
         return;
       case "sent": {
         const { seq, payload, waiting } = event;
@@ -104,13 +104,13 @@ export class ParticipantOutput extends SessionOutput {
         this.terminal.notice(printable(`${event.reason}; trying again`));
         return;
       case "changed":
-        this.#changed(event);
+        this.#reportStateChange(event);
         return;
       case "gap":
         if (event.gap.type === "restored" || event.gap.type === "deleted") {
           this.event(lossEvent(event.gap));
         }
-        return this.warn(printable(this.#describe(event.gap)));
+        return this.warn(printable(this.#describeGap(event.gap)));
       case "warning":
         this.warn(event.reason);
     }
@@ -122,21 +122,21 @@ export class ParticipantOutput extends SessionOutput {
     this.terminal.warn(reason);
   }
 
-  #describe(gap: Gap): string {
+  #describeGap(gap: Gap): string {
     switch (gap.type) {
       case "missed": {
         const { first, last, isNewMember } = gap;
         const why = isNewMember
-          ? `${this.self} is a new member, and gets only what comes after them`
+          ? `${this.self} is a new member, and receives only later messages`
           : "older than td, or removed from the log";
-        return `${this.#log} lacks ${describeRange(first, last)}: ${why}`;
+        return `${this.#logPath} lacks ${describeRange(first, last)}: ${why}`;
       }
       case "new log":
-        return `${this.#log} is new: what ${this.self} got before, up to message ${gap.last}, is in ` +
-          "its earlier log";
+        return `${this.#logPath} is new: the messages that ${this.self} received up to number ` +
+          `${gap.last} are in its earlier log`;
       case "other store":
         return `the coordinator has a different store: messages that ${this.self} missed in the ` +
-          "earlier one won't come";
+          "earlier one won't arrive";
       case "restored":
       case "deleted":
         return describeLoss(gap);
@@ -146,11 +146,11 @@ export class ParticipantOutput extends SessionOutput {
   /** Prints the response to `status`. */
   status(status: ParticipantStatus): void {
     const { state, address, outbound, connected, logged, queued, coordinator } = status;
-    const where = address === null ? null : formatAddress(address);
+    const addressText = address === null ? null : formatAddress(address);
     this.ok("status", describeStatus(this.self, status), {
       id: this.self,
       state,
-      address: where,
+      address: addressText,
       outbound,
       connected,
       logged,
@@ -163,8 +163,8 @@ export class ParticipantOutput extends SessionOutput {
     });
   }
 
-  /** Buffers a message's line, to be written with the others at the end of this turn. */
-  #print(message: Message): void {
+  /** Buffers a message's line. The buffer is flushed in a microtask. */
+  #bufferMessage(message: Message): void {
     const { seq, sender, payload } = message;
     const lines = this.lines;
     if (lines.isEmpty) queueMicrotask(() => this.flush());
@@ -172,20 +172,22 @@ export class ParticipantOutput extends SessionOutput {
       lines.text(JSON.stringify(messageEvent(message)));
     } else {
       lines.number(seq);
-      if (sender !== this.#sender) this.#label = ` ${printable(this.#sender = sender)}: `;
-      lines.text(this.#label);
-      if (!lines.plain(payload, PLAIN)) lines.text(printable(decoder.decode(payload)));
+      if (sender !== this.#lastSender) {
+        this.#senderLabel = ` ${printable(this.#lastSender = sender)}: `;
+      }
+      lines.text(this.#senderLabel);
+      if (!lines.plain(payload, PRINTABLE_BYTES)) lines.text(printable(decoder.decode(payload)));
     }
     lines.text("\n");
   }
 
-  #message({ seq, sender, payload }: Message): void {
+  #printChatMessage({ seq, sender, payload }: Message): void {
     const prefix = `${seq} `;
     const text = decoder.decode(payload);
     this.terminal.result(prefix + this.formatChatLine(sender, text, prefix.length));
   }
 
-  #changed({ state, why }: ParticipantEvent & { readonly type: "changed" }): void {
+  #reportStateChange({ state, why }: ParticipantEvent & { readonly type: "changed" }): void {
     this.#isOutageReported = false;
     this.event({ event: "changed", state, why });
     if (state === "online") {
@@ -216,16 +218,18 @@ function describeLogged(logged: number): string {
 
 function describeStatus(id: string, status: ParticipantStatus): string {
   const { state, address, outbound, connected, logged, queued, coordinator } = status;
-  const where = address === null && !outbound ? "" : `, ${describeRoute(address)}`;
-  const link = state !== "online" || connected ? "" : ", not connected to the coordinator";
-  const log = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
-  const queue = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;
-  const own = `${id} is ${state}${where}${link}; ${log}${queue}`;
-  if (status.cause !== undefined) return `${own}. ${printable(status.cause)}`;
-  if (coordinator === null) return `${own}; the coordinator doesn't answer`;
+  const addressText = address === null && !outbound ? "" : `, ${describeRoute(address)}`;
+  const connectionNote = state !== "online" || connected
+    ? ""
+    : ", not connected to the coordinator";
+  const logNote = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
+  const queueNote = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;
+  const localStatus = `${id} is ${state}${addressText}${connectionNote}; ${logNote}${queueNote}`;
+  if (status.cause !== undefined) return `${localStatus}. ${printable(status.cause)}`;
+  if (coordinator === null) return `${localStatus}; the coordinator doesn't answer`;
   const { lastSeq, tdMs, members } = coordinator;
-  const online = members.filter((member) => displayState(member) === "online").length;
+  const onlineCount = members.filter((member) => displayState(member) === "online").length;
   const backlog = members.find((member) => member.id === id)?.backlog ?? 0;
-  return `${own}; the coordinator has messages up to ${lastSeq}, of which ${backlog} are still to ` +
-    `come, td ${tdMs / 1000} s, ${online} of ${members.length} members online`;
+  return `${localStatus}; the coordinator has messages up to ${lastSeq}, of which ${backlog} are still to ` +
+    `come, td ${tdMs / 1000} s, ${onlineCount} of ${members.length} members online`;
 }

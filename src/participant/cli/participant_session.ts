@@ -18,7 +18,7 @@ import { describeRoute, type ParticipantOutput } from "./participant_output.ts";
 /** How long `quit` waits for the coordinator. */
 const QUIT_TIMEOUT_MS = 5000;
 
-const PORT_MAX = 65_535;
+const MAX_PORT = 65_535;
 
 /** The part of the participant's host that a session uses. */
 export type SessionHost = Pick<
@@ -43,12 +43,12 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   join: {
     takes: "[port]",
     does: "become a member, or come back",
-    run: (session, rest) => session.goOnline("join", rest),
+    run: (session, argumentText) => session.goOnline("join", argumentText),
   },
   register: {
     takes: "[port]",
     does: "start a new membership",
-    run: (session, rest) => session.goOnline("register", rest),
+    run: (session, argumentText) => session.goOnline("register", argumentText),
   },
   deregister: { does: "end the membership", run: (session) => session.deregister() },
   disconnect: {
@@ -58,12 +58,12 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   reconnect: {
     takes: "[port]",
     does: "come back, and get what was missed",
-    run: (session, rest) => session.goOnline("reconnect", rest),
+    run: (session, argumentText) => session.goOnline("reconnect", argumentText),
   },
   msend: {
     takes: "[message]",
     does: "multicast a message; while offline, queue it",
-    run: (session, rest) => session.msend(rest),
+    run: (session, argumentText) => session.msend(argumentText),
   },
   status: {
     does: "show the participant's and the coordinator's state",
@@ -75,22 +75,21 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
 
 export class ParticipantSession {
   readonly output: ParticipantOutput;
-  readonly #port: SessionHost;
+  readonly #host: SessionHost;
   readonly #encoder = new TextEncoder();
   readonly #quit = Promise.withResolvers<void>();
-  #last: Promise<unknown> = Promise.resolve();
-  /** A description of how messages arrive. */
-  #route = "";
+  #lastCommand: Promise<unknown> = Promise.resolve();
+  #routeDescription = "";
   /** Whether a command is waiting for the coordinator without a timeout. */
-  #isWaiting = false;
+  #isWaitingForCoordinator = false;
   /** Whether to join again if the coordinator marks the member offline. */
-  #isJoined = false;
-  #hasEnded = false;
+  #shouldRejoin = false;
+  #hasQuit = false;
   /** Whether the input has ended. The session then continues only while messages may arrive. */
   #isInputEnded = false;
 
-  constructor(port: SessionHost, output: ParticipantOutput) {
-    this.#port = port;
+  constructor(host: SessionHost, output: ParticipantOutput) {
+    this.#host = host;
     this.output = output;
   }
 
@@ -101,8 +100,8 @@ export class ParticipantSession {
 
   /** Handles an event from the participant's host. */
   handleEvent(event: ParticipantEvent): void {
-    if (event.type === "listening") this.#route = describeRoute(event.address);
-    if (event.type === "outbound") this.#route = describeRoute(null);
+    if (event.type === "listening") this.#routeDescription = describeRoute(event.address);
+    if (event.type === "outbound") this.#routeDescription = describeRoute(null);
     this.output.report(event);
     if (event.type !== "changed" || event.state === "online") return;
     if (event.why !== "replaced") void this.#enqueue(() => this.#goOnlineAgain());
@@ -111,11 +110,11 @@ export class ParticipantSession {
 
   /** Executes a command line after all earlier ones. Resolves once it has been answered. */
   feed(line: string): Promise<void> {
-    // Only an interactive user can quit during another command, since a script's next line would
-    // wait.
+    // `quit` interrupts the running command. This only happens in interactive use, since a script's
+    // next line isn't read until the command finishes.
     if (line.trim() === "quit") {
-      this.#port.stopRetryingLog();
-      if (this.#isWaiting) this.#port.cancel();
+      this.#host.stopRetryingLog();
+      if (this.#isWaitingForCoordinator) this.#host.cancel();
     }
     return this.#enqueue(() => PARTICIPANT_COMMANDS.execute(line, this));
   }
@@ -124,7 +123,7 @@ export class ParticipantSession {
   endOfInput(): Promise<void> {
     this.#isInputEnded = true;
     return this.#enqueue(async () => {
-      if (this.#port.state === "online") return;
+      if (this.#host.state === "online") return;
       if (this.output.refused > 0) {
         this.output.warn(`${this.output.self} isn't online, and there are no more commands`);
       }
@@ -134,30 +133,32 @@ export class ParticipantSession {
 
   /** Like `quit`, but cancels the running command instead of waiting for it. */
   async stop(): Promise<void> {
-    this.#hasEnded = true;
-    this.#port.stopRetryingLog();
-    this.#port.cancel();
-    await this.#last;
-    this.#hasEnded = false;
+    this.#hasQuit = true;
+    this.#host.stopRetryingLog();
+    this.#host.cancel();
+    await this.#lastCommand;
+    this.#hasQuit = false;
     await this.disconnectAndQuit();
   }
 
   /** Runs `join`, `register` or `reconnect`. */
-  async goOnline(command: "join" | "register" | "reconnect", rest: string): Promise<void> {
-    const port = parsePort(rest);
-    this.#isWaiting = true;
-    const outcome = await this.#port[command](port).finally(() => this.#isWaiting = false);
-    if (outcome.ok) this.#isJoined = command === "join";
+  async goOnline(command: "join" | "register" | "reconnect", argumentText: string): Promise<void> {
+    const port = parsePort(argumentText);
+    this.#isWaitingForCoordinator = true;
+    const outcome = await this.#host[command](port).finally(() =>
+      this.#isWaitingForCoordinator = false
+    );
+    if (outcome.ok) this.#shouldRejoin = command === "join";
     const describe = (seq: number) =>
-      `${command}ed, ${this.#route}; you will get the messages after ${seq}`;
+      `${command}ed, ${this.#routeDescription}; you will get the messages after ${seq}`;
     this.#respond(command, outcome, describe);
-    if (outcome.ok && this.#port.queued > 0 && !this.#hasEnded) await this.#port.sendQueued();
+    if (outcome.ok && this.#host.queued > 0 && !this.#hasQuit) await this.#host.sendQueued();
   }
 
   async deregister(): Promise<void> {
     this.#respond(
       "deregister",
-      await this.#retryAfterRestore(() => this.#port.deregister()),
+      await this.#retryAfterRestore(() => this.#host.deregister()),
       () => "deregistered",
     );
   }
@@ -166,20 +167,25 @@ export class ParticipantSession {
     const summary = "disconnected; the coordinator keeps messages for you, as long as td allows";
     this.#respond(
       "disconnect",
-      await this.#retryAfterRestore(() => this.#port.disconnect()),
+      await this.#retryAfterRestore(() => this.#host.disconnect()),
       () => summary,
     );
   }
 
   /** Multicasts the text after one space verbatim, or an empty message if there is none. */
-  async msend(rest: string): Promise<void> {
+  async msend(argumentText: string): Promise<void> {
     // After a tab, it would be ambiguous whether the tab is part of the message.
-    if (!/^( |$)/.test(rest)) throw new UsageError(PARTICIPANT_COMMANDS.describeUnknown("msend"));
-    const payload = this.#encoder.encode(rest.slice(1));
-    if (payload.length > MAX_TEXT_BYTES) {
-      throw new UsageError(`a message has at most ${MAX_TEXT_BYTES} bytes`);
+    if (!/^( |$)/.test(argumentText)) {
+      throw new UsageError(PARTICIPANT_COMMANDS.describeUnknown("msend"));
     }
-    const outcome = await this.#retryAfterRestore(() => this.#port.msend(payload), this.#isJoined);
+    const payload = this.#encoder.encode(argumentText.slice(1));
+    if (payload.length > MAX_TEXT_BYTES) {
+      throw new UsageError(`a message must not exceed ${MAX_TEXT_BYTES} bytes`);
+    }
+    const outcome = await this.#retryAfterRestore(
+      () => this.#host.msend(payload),
+      this.#shouldRejoin,
+    );
     if (!("waiting" in outcome)) {
       return this.#respond("msend", outcome, (seq) => `message ${seq} is stored`);
     }
@@ -191,13 +197,13 @@ export class ParticipantSession {
   }
 
   async status(): Promise<void> {
-    this.output.status(await this.#port.status());
+    this.output.status(await this.#host.status());
   }
 
   /** Quits after a last attempt to send the queued messages. */
   async leave(): Promise<void> {
-    const hasQueued = this.#port.state === "online" && this.#port.queued > 0;
-    await this.disconnectAndQuit(hasQueued ? await this.#port.sendQueued() : null);
+    const hasQueued = this.#host.state === "online" && this.#host.queued > 0;
+    await this.disconnectAndQuit(hasQueued ? await this.#host.sendQueued() : null);
   }
 
   /**
@@ -206,18 +212,18 @@ export class ParticipantSession {
    * @param failure The error to respond with instead of ok.
    */
   async disconnectAndQuit(failure: string | null = null): Promise<void> {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
-    this.#port.stopRetryingLog();
-    if (this.#port.state === "online") {
-      const outcome = await this.#port.disconnect(QUIT_TIMEOUT_MS);
+    if (this.#hasQuit) return;
+    this.#hasQuit = true;
+    this.#host.stopRetryingLog();
+    if (this.#host.state === "online") {
+      const outcome = await this.#host.disconnect(QUIT_TIMEOUT_MS);
       // If the participant turned out not to be a member, there is nothing to disconnect.
-      if (!outcome.ok && this.#port.state === "online") {
+      if (!outcome.ok && this.#host.state === "online") {
         failure ??=
-          `the coordinator wasn't told that ${this.output.self} is leaving: ${outcome.reason}`;
+          `the coordinator wasn't notified that ${this.output.self} is leaving: ${outcome.reason}`;
       }
     }
-    this.output.remindOfQueue(this.#port.queued);
+    this.output.remindOfQueue(this.#host.queued);
     if (failure === null) this.output.ok("quit", "goodbye");
     else this.output.refuse("quit", failure);
     this.#quit.resolve();
@@ -228,15 +234,15 @@ export class ParticipantSession {
    * slept or the store was lost or restored.
    */
   async #goOnlineAgain(): Promise<void> {
-    if (this.#port.state === "online") return;
-    if (this.#isJoined) await this.goOnline("join", "");
+    if (this.#host.state === "online") return;
+    if (this.#shouldRejoin) await this.goOnline("join", "");
     else await this.#resume();
   }
 
   #resume(mayRejoin = false): Promise<boolean> {
-    this.#isWaiting = true;
-    return (mayRejoin ? this.#port.rejoin() : this.#port.resume()).finally(() =>
-      this.#isWaiting = false
+    this.#isWaitingForCoordinator = true;
+    return (mayRejoin ? this.#host.rejoin() : this.#host.resume()).finally(() =>
+      this.#isWaitingForCoordinator = false
     );
   }
 
@@ -252,16 +258,16 @@ export class ParticipantSession {
   ): Promise<T> {
     const outcome = await command();
     if (outcome.ok || outcome.standing === undefined) return outcome;
-    const isBack = await this.#resume(mayRejoin && outcome.standing !== "replaced");
-    return isBack ? await command() : outcome;
+    const isOnlineAgain = await this.#resume(mayRejoin && outcome.standing !== "replaced");
+    return isOnlineAgain ? await command() : outcome;
   }
 
   #enqueue(action: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(async () => {
-      if (!this.#hasEnded) await action();
+    const completion = this.#lastCommand.then(async () => {
+      if (!this.#hasQuit) await action();
     });
-    this.#last = done;
-    return done;
+    this.#lastCommand = completion;
+    return completion;
   }
 
   #respond(command: string, outcome: CommandOutcome, describe: (seq: number) => string): void {
@@ -281,11 +287,11 @@ function outcomeFields(command: string, seq: number): Readonly<Record<string, un
 
 /** Parses the optional port after a command. */
 function parsePort(text: string): number | undefined {
-  const [digits, ...others] = text.split(/\s+/).filter((word) => word !== "");
+  const [digits, ...extraArguments] = text.split(/\s+/).filter((word) => word !== "");
   if (digits === undefined) return undefined;
-  if (others.length > 0) throw new UsageError("only a port can follow");
+  if (extraArguments.length > 0) throw new UsageError("only a port can follow");
   try {
-    return parseWholeNumber(digits, { min: 0, max: PORT_MAX });
+    return parseWholeNumber(digits, { min: 0, max: MAX_PORT });
   } catch (error) {
     throw inputError(error);
   }

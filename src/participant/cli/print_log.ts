@@ -29,10 +29,10 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
 /** Prints the same output for a rotated log as for a single file. */
 class LogPrinter {
   readonly #terminal: Terminal;
-  #lines = "";
+  #outputBuffer = "";
   #store: string | null = null;
   /** The sequence number after which the next message is expected. */
-  #last: number | null = null;
+  #lastSeq: number | null = null;
   #isMember = true;
 
   constructor(terminal: Terminal) {
@@ -41,31 +41,31 @@ class LogPrinter {
 
   print(entries: readonly LogEntry[]): void {
     for (const entry of entries) {
-      if (entry.type === "message") this.#message(entry.message);
+      if (entry.type === "message") this.#printMessage(entry.message);
       else if (entry.type === "store") this.#startStore(entry);
       else if (entry.type === "deregistered") this.#endMembership();
       else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
       else if (entry.type === "torn") {
-        const what = entry.hidesLines
+        const description = entry.hidesLines
           ? "a line with zero bytes, and all after it"
           : "an incomplete last line";
-        this.#warn(`${entry.path}:${entry.line}: left out ${what}`);
+        this.#warn(`${entry.path}:${entry.line}: left out ${description}`);
       }
     }
     this.#flush();
   }
 
-  #message(message: Message): void {
+  #printMessage(message: Message): void {
     const { seq, at, sender, payload } = message;
     this.#checkGap(seq - 1);
-    this.#last = seq;
-    if (this.#terminal.json) return this.#event(messageEvent(message));
+    this.#lastSeq = seq;
+    if (this.#terminal.json) return this.#printEvent(messageEvent(message));
     const text = printable(`${sender}: ${decoder.decode(payload)}`);
-    this.#lines += `${seq} ${new Date(at).toISOString()} ${text}\n`;
+    this.#outputBuffer += `${seq} ${new Date(at).toISOString()} ${text}\n`;
   }
 
   #startStore({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
-    if (isHead && store === this.#store && after === this.#last) return;
+    if (isHead && store === this.#store && after === this.#lastSeq) return;
     if (store === this.#store && this.#isMember) this.#checkGap(after);
     else if (this.#store !== null && store !== this.#store) {
       this.#warn(
@@ -73,9 +73,9 @@ class LogPrinter {
       );
     }
     this.#store = store;
-    this.#last = after;
+    this.#lastSeq = after;
     this.#isMember = true;
-    this.#event({ event: "store", store, after, id });
+    this.#printEvent({ event: "store", store, after, id });
   }
 
   /** Reports a loss, so that the `store` marker that follows needs no separate warning. */
@@ -84,36 +84,36 @@ class LogPrinter {
       this.#store = null;
     } else if (this.#store !== null) {
       this.#checkGap(loss.first - 1);
-      this.#last = loss.last;
+      this.#lastSeq = loss.last;
     }
-    this.#event(lossEvent(loss));
+    this.#printEvent(lossEvent(loss));
     this.#warn(describeLoss(loss));
   }
 
   #endMembership(): void {
-    if (this.#isMember) this.#event({ event: "deregistered" });
+    if (this.#isMember) this.#printEvent({ event: "deregistered" });
     this.#isMember = false;
   }
 
   /** Warns of a gap if the log continues after `seq`. */
   #checkGap(seq: number): void {
-    if (this.#last === null || seq <= this.#last) return;
-    this.#warn(`the log lacks ${describeRange(this.#last + 1, seq)}`);
+    if (this.#lastSeq === null || seq <= this.#lastSeq) return;
+    this.#warn(`the log lacks ${describeRange(this.#lastSeq + 1, seq)}`);
   }
 
   #warn(reason: string): void {
-    this.#event({ event: "warning", reason });
+    this.#printEvent({ event: "warning", reason });
     this.#flush();
     this.#terminal.warn(reason);
   }
 
   /** JSON leaves some characters unescaped that a terminal would interpret. */
-  #event(object: Readonly<Record<string, unknown>>): void {
-    if (this.#terminal.json) this.#lines += `${printable(JSON.stringify(object))}\n`;
+  #printEvent(object: Readonly<Record<string, unknown>>): void {
+    if (this.#terminal.json) this.#outputBuffer += `${printable(JSON.stringify(object))}\n`;
   }
 
   #flush(): void {
-    this.#terminal.write(this.#lines);
-    this.#lines = "";
+    this.#terminal.write(this.#outputBuffer);
+    this.#outputBuffer = "";
   }
 }

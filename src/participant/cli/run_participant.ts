@@ -41,7 +41,7 @@ export async function runParticipant(
   undoOnFailure(terminal, removerIfUnused(config.log));
   const host = await openHost(options, config, authenticator, (event) => {
     if (event.type === "listening") {
-      warnOfAddress(event.address, options, config, authenticator, terminal);
+      warnAboutAddress(event.address, options, config, authenticator, terminal);
     }
     session?.handleEvent(event);
   });
@@ -52,12 +52,12 @@ export async function runParticipant(
   output.ready(host, config.log);
   serve(terminal, authenticator, PARTICIPANT_METRICS, () => host);
   const inputEnded = Promise.withResolvers<void>();
-  let code = 0;
+  let exitCode = 0;
   try {
-    const exec = execute(options.exec ?? "", session).then((isSuccess) => {
-      if (!isSuccess) code = 1;
+    const execDone = runExecCommands(options.exec ?? "", session).then((isSuccess) => {
+      if (!isSuccess) exitCode = 1;
     });
-    const open = () =>
+    const openPrompt = () =>
       prompt.open({
         output,
         feed: (line) => session.feed(line),
@@ -66,25 +66,25 @@ export async function runParticipant(
           else inputEnded.resolve();
         },
       });
-    if (terminal.interactive) await open();
-    else void exec.then(open);
+    if (terminal.interactive) await openPrompt();
+    else void execDone.then(openPrompt);
     await Promise.race([signals.untilStopped(), session.quit, inputEnded.promise]);
     prompt.close();
     if (signals.stop.aborted) await session.stop();
-    await exec;
-    if (host.logLockError !== null) code = 1;
+    await execDone;
+    if (host.logLockError !== null) exitCode = 1;
   } finally {
     prompt.close();
     await host.close();
   }
   if (host.logFailure !== null) {
     terminal.error(host.logFailure);
-    code = 1;
+    exitCode = 1;
   }
-  return signals.exitCode(code);
+  return signals.exitCode(exitCode);
 }
 
-function warnOfAddress(
+function warnAboutAddress(
   { host }: Address,
   { listen, advertise }: ParticipantOptions,
   { coordinator }: ParticipantConfig,
@@ -92,11 +92,10 @@ function warnOfAddress(
   terminal: Terminal,
 ): void {
   warnIfExposed(host, authenticator, terminal);
-  // A coordinator on this machine reaches all of its addresses, and may be addressed by the
-  // machine's name.
-  const remote = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
-  if (listen === undefined && advertise === undefined || remote === undefined) return;
-  warnIfUnreachable(advertise?.host ?? host, remote, terminal);
+  // A local coordinator can reach any local address. It may be given by the machine's name.
+  const remoteCoordinator = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
+  if (listen === undefined && advertise === undefined || remoteCoordinator === undefined) return;
+  warnIfUnreachable(advertise?.host ?? host, remoteCoordinator, terminal);
 }
 
 /** Merges the config file with the options, which override it. */
@@ -105,17 +104,17 @@ async function resolveConfig(
   terminal: Terminal,
 ): Promise<ParticipantConfig> {
   const { config, action, id, log, coordinator } = options;
-  const isFile = config !== undefined && !(sendsLines(options) && action === undefined);
-  const file = isFile
+  const hasConfigFile = config !== undefined && !(sendsLines(options) && action === undefined);
+  const fileConfig = hasConfigFile
     ? await loadParticipantConfig(config, (text) => terminal.warn(text)).catch((error) => {
       const advice = PARTICIPANT_COMMANDS.find(config) === undefined ? "" : `; ${USE_EXEC}`;
       throw inputError(error, undefined, `${(error as Error).message}${advice}`);
     })
     : undefined;
   return {
-    id: id ?? file?.id ?? "",
-    log: log ?? file?.log ?? "",
-    coordinator: coordinator ?? file?.coordinator ?? [],
+    id: id ?? fileConfig?.id ?? "",
+    log: log ?? fileConfig?.log ?? "",
+    coordinator: coordinator ?? fileConfig?.coordinator ?? [],
   };
 }
 
@@ -144,7 +143,7 @@ async function openHost(
 }
 
 /** Executes the commands of `--exec`. Returns whether all succeeded. */
-async function execute(script: string, session: ParticipantSession): Promise<boolean> {
+async function runExecCommands(script: string, session: ParticipantSession): Promise<boolean> {
   for (const line of splitCommands(script)) await session.feed(line);
   return session.output.refused === 0;
 }

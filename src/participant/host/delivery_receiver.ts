@@ -32,10 +32,10 @@ export interface DeliveryEvents {
   /** The last open connection has closed. */
   readonly onDisconnected: (reason: string) => void;
   /**
-   * A delivery connection has closed, with the coordinator's reason if it gave one. The
-   * `Participant` has already been notified.
+   * A delivery connection has closed, with the coordinator's reason if it gave one. The protocol
+   * state has already been updated.
    */
-  readonly onLinkClosed: (why: LinkCloseReason | null) => void;
+  readonly onLinkClosed: (closeReason: LinkCloseReason | null) => void;
 }
 
 export class DeliveryReceiver {
@@ -44,18 +44,17 @@ export class DeliveryReceiver {
   readonly #events: DeliveryEvents;
   /** The delivery connections, by the IDs that the `Participant` uses. */
   readonly #links = new Map<number, TcpConnection>();
-  readonly #silentMs: Millis;
+  readonly #heartbeatTimeoutMs: Millis;
   #lastLinkId = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param silentMs The heartbeat timeout for a coordinator that sends heartbeats. */
   constructor(
     participant: Participant,
     log: ParticipantLog,
     events: DeliveryEvents,
-    silentMs: Millis = HEARTBEAT_TIMEOUT_MS,
+    heartbeatTimeoutMs: Millis = HEARTBEAT_TIMEOUT_MS,
   ) {
-    this.#silentMs = silentMs;
+    this.#heartbeatTimeoutMs = heartbeatTimeoutMs;
     this.#participant = participant;
     this.#log = log;
     this.#events = events;
@@ -65,7 +64,7 @@ export class DeliveryReceiver {
     return this.#links.size > 0;
   }
 
-  /** Stops the heartbeats until the next connection. */
+  /** Stops the periodic acknowledgements until the next connection. */
   stop(): void {
     clearTimeout(this.#timer);
   }
@@ -91,39 +90,45 @@ export class DeliveryReceiver {
       const { id, session, after: logged } = open;
       const diverged = result.position;
       void connection.send(
-        { type: "opened", id, session, logged, diverged } satisfies DeliveryReply,
+        {
+          type: "opened",
+          id,
+          session,
+          logged,
+          diverged,
+        } satisfies DeliveryReply,
       );
       return null;
     }
     this.#links.set(link, connection);
-    this.#opened(connection, open, result);
-    let why: LinkCloseReason | null = null;
-    using idleTimeout = open.alive ? new IdleTimeout(connection, this.#silentMs) : null;
+    this.#acceptOpen(connection, open, result);
+    let closeReason: LinkCloseReason | null = null;
+    using idleTimeout = open.alive ? new IdleTimeout(connection, this.#heartbeatTimeoutMs) : null;
     try {
-      why = await this.#deliverAll(link, connection, idleTimeout);
+      closeReason = await this.#deliverAll(link, connection, idleTimeout);
     } finally {
       this.#links.delete(link);
-      this.#participant.linkClosed(link, why);
+      this.#participant.linkClosed(link, closeReason);
     }
     // Another connection may have replaced this one.
     if (!this.isConnected) {
       const reason = idleTimeout?.hasExpired
-        ? `silent for ${this.#silentMs / 1000} s`
+        ? `silent for ${this.#heartbeatTimeoutMs / 1000} s`
         : connection.closeReason;
       this.#events.onDisconnected(reason ?? "closed");
     }
-    this.#events.onLinkClosed(why);
-    return why;
+    this.#events.onLinkClosed(closeReason);
+    return closeReason;
   }
 
-  #opened(
+  #acceptOpen(
     connection: TcpConnection,
     { id, session, alive }: Open,
     { logged, update, replaces }: OpenResult & { readonly type: "opened" },
   ): void {
     this.#events.onUpdate(update);
     if (replaces !== null) this.#links.get(replaces)?.close();
-    const { logged: last, at } = this.#log.state;
+    const { logged: lastLogged, at } = this.#log.state;
     const process = ownIdentity();
     const opened: DeliveryReply = {
       type: "opened",
@@ -131,11 +136,11 @@ export class DeliveryReceiver {
       session,
       logged,
       ...(process === null ? {} : { process }),
-      ...(last === logged && at !== undefined ? { at } : {}),
+      ...(lastLogged === logged && at !== undefined ? { at } : {}),
       ...(alive ? { watches: true } : {}),
     };
     void connection.send(opened);
-    this.#schedule();
+    this.#scheduleAcknowledgement();
     if (this.#links.size === 1) this.#events.onConnected();
   }
 
@@ -146,19 +151,19 @@ export class DeliveryReceiver {
     idleTimeout: IdleTimeout | null,
   ): Promise<LinkCloseReason | null> {
     for (;;) {
-      const message = await receive(connection);
+      const message = await receiveMessage(connection);
       if (message === null) return null;
       idleTimeout?.reset();
       if (message.type === "alive") continue;
       if (message.type === "close") return message.why;
-      const fresh = message.type === "open"
+      const newMessages = message.type === "open"
         ? null
         : this.#participant.deliver(link, message.messages);
-      if (fresh === null) {
+      if (newMessages === null) {
         await connection.reject("it sent an unexpected message");
         return null;
       }
-      if (fresh.length > 0) this.#log.append(fresh);
+      if (newMessages.length > 0) this.#log.append(newMessages);
     }
   }
 
@@ -169,27 +174,27 @@ export class DeliveryReceiver {
     void this.#links.get(link)?.send({ type: "logged", seq } satisfies DeliveryReply);
   }
 
-  #schedule(): void {
+  #scheduleAcknowledgement(): void {
     clearTimeout(this.#timer);
     const { deadline } = this.#participant;
     if (deadline === Infinity) return;
     this.#timer = setTimeout(() => {
       this.#acknowledge();
-      this.#schedule();
+      this.#scheduleAcknowledgement();
     }, Math.max(0, deadline - performance.now()));
   }
 }
 
 /** Receives a connection's first message. Returns null unless it is `open`. */
 export async function receiveOpen(connection: TcpConnection): Promise<Open | null> {
-  const message = await receive(connection);
+  const message = await receiveMessage(connection);
   if (message === null || message.type === "open") return message;
-  await connection.reject("the first message wasn't open");
+  await connection.reject('expected "open" as the first message');
   return null;
 }
 
 /** Returns the next message, or null if the connection has closed or the message is invalid. */
-async function receive(connection: TcpConnection): Promise<DeliveryMessage | null> {
+async function receiveMessage(connection: TcpConnection): Promise<DeliveryMessage | null> {
   const body = await connection.receiveBody();
   if (body === undefined) return null;
   const messages = readDeliver(body);
@@ -212,20 +217,20 @@ async function receive(connection: TcpConnection): Promise<DeliveryMessage | nul
  */
 class IdleTimeout implements Disposable {
   readonly #connection: TcpConnection;
-  readonly #maxMs: Millis;
+  readonly #timeoutMs: Millis;
   readonly #timer = new WakeUpTimer(() => this.#check());
-  #since = performance.now();
+  #lastActivityAt = performance.now();
   hasExpired = false;
 
-  constructor(connection: TcpConnection, maxMs: Millis) {
+  constructor(connection: TcpConnection, timeoutMs: Millis) {
     this.#connection = connection;
-    this.#maxMs = maxMs;
+    this.#timeoutMs = timeoutMs;
     this.#check();
   }
 
   /** Restarts the timeout. */
   reset(): void {
-    this.#since = performance.now();
+    this.#lastActivityAt = performance.now();
   }
 
   [Symbol.dispose](): void {
@@ -234,8 +239,8 @@ class IdleTimeout implements Disposable {
 
   #check(): void {
     const now = performance.now();
-    this.hasExpired = now - this.#since >= this.#maxMs;
+    this.hasExpired = now - this.#lastActivityAt >= this.#timeoutMs;
     if (this.hasExpired) this.#connection.close();
-    else this.#timer.set(this.#since + this.#maxMs, now);
+    else this.#timer.set(this.#lastActivityAt + this.#timeoutMs, now);
   }
 }

@@ -14,8 +14,11 @@ import {
   isUnspecified,
 } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import type { Authenticator } from "../../net/authenticator.ts";
 import { isOwnHost } from "../../net/own_addresses.ts";
 import { isIP, resolveAll } from "../../net/resolve.ts";
+import type { TcpConnection } from "../../net/tcp_connection.ts";
+import { TcpServer } from "../../net/tcp_server.ts";
 import { pause } from "../../os/pause.ts";
 import { newRequestId } from "../../persistent/host/coordinator_client.ts";
 import type { LogUpdate } from "../../persistent/protocol/log_state.ts";
@@ -23,12 +26,87 @@ import type { LinkCloseReason } from "../../persistent/protocol/messages.ts";
 import { outboundAddress } from "../../persistent/protocol/outbound_address.ts";
 import type { Participant } from "../../persistent/protocol/participant.ts";
 import type { CoordinatorStatus } from "../../persistent/wire/persistent_messages.ts";
-import { DeliveryPort } from "./delivery_port.ts";
-import { DeliveryReceiver } from "./delivery_receiver.ts";
+import { DeliveryReceiver, receiveOpen } from "./delivery_receiver.ts";
 import { OutboundConnection } from "./outbound_connection.ts";
 import type { ParticipantLog } from "./participant_log.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import type { ParticipantRequests } from "./participant_requests.ts";
+
+/** Only the coordinator connects. The limit leaves room for its stale connections. */
+const MAX_CONNECTIONS = 32;
+
+/**
+ * The maximum number of connections that haven't sent anything yet. The oldest is evicted, so that
+ * an attacker can't lock out the coordinator, which sends `open` immediately.
+ */
+const MAX_SILENT_CONNECTIONS = 8;
+
+/** A new connection must send `open` within this time. */
+const OPEN_TIMEOUT_MS: Millis = 10_000;
+
+/** The TCP port on which a participant accepts the coordinator's delivery connections. */
+class DeliveryPort {
+  readonly #receiver: DeliveryReceiver;
+  readonly #authenticator: Authenticator | undefined;
+  /** Connections that haven't sent anything yet, oldest first. */
+  readonly #silentConnections = new Set<TcpConnection>();
+  #server: TcpServer | null = null;
+  #closing: Promise<void> | undefined;
+
+  /**
+   * The port starts out closed.
+   *
+   * @param authenticator Authenticates the coordinator. By default any peer is admitted.
+   */
+  constructor(receiver: DeliveryReceiver, authenticator: Authenticator | undefined) {
+    this.#receiver = receiver;
+    this.#authenticator = authenticator;
+  }
+
+  /** The listening address, or null if the port is closed. */
+  get address(): Address | null {
+    return this.#server?.address ?? null;
+  }
+
+  /**
+   * Listens on `address` instead of the previous address, and returns it with the actual port. If
+   * `isStillNeeded` returns false once the port is open, changes nothing and returns null.
+   *
+   * @throws {Error} with a one-line message that names the address.
+   */
+  async listen(
+    address: Address,
+    isStillNeeded: () => boolean = () => true,
+  ): Promise<Address | null> {
+    await this.#closing; // The previous server may be using the same port.
+    const server = await TcpServer.listen(address, (connection) => this.#serve(connection), {
+      maxConnections: MAX_CONNECTIONS,
+      firstDeadlineMs: OPEN_TIMEOUT_MS,
+      authenticator: this.#authenticator,
+    });
+    if (!isStillNeeded()) return await server.close().then(() => null);
+    void this.close();
+    this.#server = server;
+    return server.address;
+  }
+
+  /** Closes the port and all connections. */
+  async close(): Promise<void> {
+    const server = this.#server;
+    this.#server = null;
+    if (server !== null) this.#closing = server.close();
+    await this.#closing;
+  }
+
+  async #serve(connection: TcpConnection): Promise<void> {
+    this.#silentConnections.add(connection);
+    const [oldest] = this.#silentConnections;
+    if (this.#silentConnections.size > MAX_SILENT_CONNECTIONS) oldest!.close();
+    const open = await receiveOpen(connection);
+    this.#silentConnections.delete(connection);
+    if (open !== null) await this.#receiver.serve(connection, open);
+  }
+}
 
 /**
  * How long the coordinator has to connect after `join`: a few round trips, even between continents.
@@ -43,12 +121,13 @@ const JOIN_GRACE_MS: Millis = 1000;
 const RECONNECT_GRACE_MS: Millis = 3000;
 
 /** The coordinator retries connecting at least this often. */
-const RETRY_MS: Millis = 2000;
+const COORDINATOR_RETRY_MS: Millis = 2000;
 
 /** The default polling interval, and the minimum time before the user is warned. */
 const POLL_INTERVAL_MS: Millis = 5000;
 
-const NEEDS_PORT = "The coordinator runs an earlier version, which delivers only to an open port";
+const PORT_REQUIRED_ERROR =
+  "The coordinator runs an earlier version, which delivers only to an open port";
 
 export interface RouteContext {
   readonly options: ParticipantHostOptions;
@@ -76,21 +155,23 @@ class Outage {
    */
   blockedMs: Millis | null = null;
   /** This member's address in the coordinator's latest status. */
-  #known: string | null = null;
+  #registeredAddress: string | null = null;
   readonly #reported = new Set<Diagnosis>();
 
   /**
-   * Records that the coordinator has answered and delivers to `known`. Returns how long that
-   * address has been blocked, which is 0 for a new one.
+   * Records a status reply in which this member has `registeredAddress`. Returns how long that
+   * address has been unreachable, which is 0 for a new one.
    */
-  answered(known: Address): Millis {
-    const address = formatAddress(known);
-    if (this.blockedMs === null || (this.#known ?? address) !== address) this.blockedMs = 0;
-    this.#known = address;
+  answered(registeredAddress: Address): Millis {
+    const address = formatAddress(registeredAddress);
+    if (this.blockedMs === null || (this.#registeredAddress ?? address) !== address) {
+      this.blockedMs = 0;
+    }
+    this.#registeredAddress = address;
     return this.blockedMs;
   }
 
-  /** Returns true only the first time, so that each warning is shown once. */
+  /** Records a diagnosis, and returns true if it is new, so that each warning is shown once. */
   isNew(diagnosis: Diagnosis): boolean {
     if (this.#reported.has(diagnosis)) return false;
     this.#reported.add(diagnosis);
@@ -107,7 +188,7 @@ export class DeliveryRoute {
   #outboundAddress: Address | null = null;
   #outbound: OutboundConnection | null = null;
   /** The requested port, or 0 for any. */
-  #wantedPort = 0;
+  #requestedPort = 0;
   #mayFallBack = false;
   #isOpen = false;
   #hasConnected = false;
@@ -167,10 +248,10 @@ export class DeliveryRoute {
     const { options: { listen, noListen }, requests } = this.#context;
     this.#mayFallBack = mayFallBack;
     this.#hasConnected = false;
-    this.#wantedPort = port ?? listen?.port ?? 0;
+    this.#requestedPort = port ?? listen?.port ?? 0;
     if (noListen) {
       if (port !== undefined) throw new Error("A port can't be used with --no-listen");
-      if (!(await requests.awaitStatus()).acceptsReceive) throw new Error(NEEDS_PORT);
+      if (!(await requests.awaitStatus()).acceptsReceive) throw new Error(PORT_REQUIRED_ERROR);
       this.#switchToOutbound();
     } else {
       await this.#listen(listen?.host ?? await requests.localHost());
@@ -191,7 +272,7 @@ export class DeliveryRoute {
     this.#outage = null;
   }
 
-  /** Resolves when the route is connected or closed, when it can only keep waiting, or on abort. */
+  /** Resolves when the route is connected or closed, when no remedy is left to try, or on abort. */
   async established(signal: AbortSignal): Promise<void> {
     const diagnosed = this.#outage?.diagnosed;
     using _abort = addAbortListener(signal, () => diagnosed?.resolve());
@@ -219,9 +300,9 @@ export class DeliveryRoute {
     return this.#outboundAddress ?? advertisedAddress(this.#port.address!, advertise);
   }
 
-  /** Returns false if the port is no longer wanted once it is open. */
-  async #listen(host: string, isWanted?: () => boolean): Promise<boolean> {
-    const address = await this.#port.listen({ host, port: this.#wantedPort }, isWanted);
+  /** Returns false if the port is no longer needed once it is open. */
+  async #listen(host: string, isStillNeeded?: () => boolean): Promise<boolean> {
+    const address = await this.#port.listen({ host, port: this.#requestedPort }, isStillNeeded);
     if (address === null) return false;
     void this.#closeOutbound();
     this.#context.options.onEvent({ type: "listening", address });
@@ -257,23 +338,23 @@ export class DeliveryRoute {
   async #diagnose(outage: Outage): Promise<void> {
     const { signal } = outage.ended;
     const { unconnectedMs = POLL_INTERVAL_MS } = this.#context.options;
-    // A coordinator that has just granted the session is known to answer. A restarting coordinator
-    // answers before it connects, so after a lost connection it takes two answers to blame the
-    // port.
+    // A coordinator that has just granted the session is known to be up. A restarting coordinator
+    // answers requests before it connects, so after a lost connection the port is blamed only after
+    // two status replies.
     outage.blockedMs = this.#hasConnected ? null : 0;
-    const firstMs = this.#hasConnected
+    const firstWaitMs = this.#hasConnected
       ? RECONNECT_GRACE_MS
       : this.#mayFallBack
       ? JOIN_GRACE_MS
       : POLL_INTERVAL_MS;
-    for (let waitMs = firstMs, round = 1; !signal.aborted; round++) {
+    for (let waitMs = firstWaitMs, round = 1; !signal.aborted; round++) {
       await pause(Math.min(waitMs, unconnectedMs), signal);
       if (signal.aborted) return;
       if (outage.blockedMs !== null) outage.blockedMs += waitMs;
       await this.#poll(outage);
       if (!this.isOutbound || round > 1) outage.diagnosed.resolve();
-      const isSuspected = round === 1 && outage.blockedMs === 0 && this.#mayFallBack;
-      waitMs = isSuspected ? RETRY_MS : POLL_INTERVAL_MS;
+      const isPortSuspected = round === 1 && outage.blockedMs === 0 && this.#mayFallBack;
+      waitMs = isPortSuspected ? COORDINATOR_RETRY_MS : POLL_INTERVAL_MS;
     }
   }
 
@@ -286,28 +367,30 @@ export class DeliveryRoute {
     const status = await this.#context.refreshStatus();
     if (!isWaiting()) return;
     if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
-    const known = status.members.find(({ id }) => id === options.id)?.address;
-    if (known === undefined) return; // A command was in progress, so the status wasn't applied.
-    const blockedMs = outage.answered(known);
+    const registeredAddress = status.members.find(({ id }) => id === options.id)?.address;
+    if (registeredAddress === undefined) return; // A command was in progress, so the status wasn't applied.
+    const blockedMs = outage.answered(registeredAddress);
     const hasMoved = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
     const isFallback = !hasMoved && blockedMs > 0 && this.#mayFallBack &&
       !this.isOutbound && status.acceptsReceive === true;
-    if (isFallback) this.#fallBack(known);
+    if (isFallback) this.#fallBack(registeredAddress);
     if (hasMoved || isFallback) outage.blockedMs = null;
-    if (status.acceptsMove) await this.#announceAddress(outage, known);
+    if (status.acceptsMove) await this.#announceAddress(outage, registeredAddress);
     this.update();
     if (isWaiting() && (outage.blockedMs ?? 0) >= POLL_INTERVAL_MS) {
-      this.#reportBlocked(outage, known, status);
+      this.#reportBlocked(outage, registeredAddress, status);
     }
   }
 
-  #fallBack(known: Address): void {
+  #fallBack(registeredAddress: Address): void {
     this.#switchToOutbound();
     if (this.#hasReportedFallback) return;
     this.#hasReportedFallback = true;
     this.#warn(
-      `the coordinator can't connect to ${formatAddress(known)}, probably because of NAT or a ` +
+      `the coordinator can't connect to ${
+        formatAddress(registeredAddress)
+      }, probably because of NAT or a ` +
         "firewall, so messages come over an outbound connection instead; nothing is lost",
     );
   }
@@ -335,13 +418,15 @@ export class DeliveryRoute {
   }
 
   /** Sends the delivery address to the coordinator, unless it already has it. */
-  async #announceAddress(outage: Outage, known: Address): Promise<void> {
+  async #announceAddress(outage: Outage, registeredAddress: Address): Promise<void> {
     const { participant, requests } = this.#context;
     const { changes } = participant;
-    const own = this.#ownAddress;
+    const ownAddress = this.#ownAddress;
     // For an unspecified host, the coordinator uses the request's source address.
-    const address = isUnspecified(own.host) && isOwnHost(known.host) ? known : own;
-    const request = participant.move(address, known, newRequestId());
+    const address = isUnspecified(ownAddress.host) && isOwnHost(registeredAddress.host)
+      ? registeredAddress
+      : ownAddress;
+    const request = participant.move(address, registeredAddress, newRequestId());
     const reply = request === null ? null : await requests.sendOnce(request);
     if (reply?.type !== "error") return;
     if (reply.standing !== undefined) {
@@ -358,15 +443,23 @@ export class DeliveryRoute {
   }
 
   /** Warns that no messages arrive although the coordinator answers. */
-  #reportBlocked(outage: Outage, known: Address, { acceptsReceive }: CoordinatorStatus): void {
+  #reportBlocked(
+    outage: Outage,
+    registeredAddress: Address,
+    { acceptsReceive }: CoordinatorStatus,
+  ): void {
     if (!outage.isNew("blocked")) return;
     if (this.isOutbound) {
-      const cause = acceptsReceive ? this.#outbound?.failure ?? "no answer yet" : NEEDS_PORT;
+      const cause = acceptsReceive
+        ? this.#outbound?.failure ?? "no answer yet"
+        : PORT_REQUIRED_ERROR;
       return this.#warn(`the outbound connection fails, so no messages come: ${cause}`);
     }
     const advice = acceptsReceive ? "disconnect and use join, which needs no open port; or " : "";
     this.#warn(
-      `the coordinator can't connect to ${formatAddress(known)}, so no messages come: ${advice}` +
+      `the coordinator can't connect to ${
+        formatAddress(registeredAddress)
+      }, so no messages come: ${advice}` +
         "open a TCP port to this machine, and name it with --listen, or behind NAT with " +
         "--advertise too",
     );

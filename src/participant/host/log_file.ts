@@ -43,7 +43,7 @@ export class LogFile {
   /** Null after the file was replaced, until the new one can be used. */
   #file: Deno.FsFile | null = null;
   /** The number of bytes on disk. */
-  #length = 0;
+  #lengthBytes = 0;
   /** The time of the last write, in milliseconds since the epoch. */
   #writtenAt = 0;
   /** The permissions for a replacement file. */
@@ -51,7 +51,7 @@ export class LogFile {
   /** The error message if another process held the lock when the file was opened. */
   #lockError: string | null = null;
   /** When rotation last failed, or null if the last rotation succeeded. */
-  #failedAt: number | null = null;
+  #rotationFailedAt: number | null = null;
   /** Called when rotation fails, once until it succeeds again. */
   onRotationFailed: (reason: string) => void = () => {};
 
@@ -105,13 +105,13 @@ export class LogFile {
   /**
    * Appends lines and syncs them.
    *
-   * @param before The log's state before these lines.
+   * @param previousState The log's state before these lines.
    * @throws {Error} with a one-line message that names the file. Nothing is appended then.
    */
-  async append(lines: Uint8Array, before: LogState): Promise<void> {
-    if (this.#isRotationDue(lines.length) && await this.#rotate(lines, before)) return;
+  async append(lines: Uint8Array, previousState: LogState): Promise<void> {
+    if (this.#isRotationDue(lines.length) && await this.#rotate(lines, previousState)) return;
     for (let i = 0; i < MAX_REPLACEMENTS; i++) {
-      const header = this.#file === null ? await this.#reopen(before) : "";
+      const header = this.#file === null ? await this.#reopen(previousState) : "";
       const bytes = header === "" ? lines : concatBytes(encoder.encode(header), lines);
       if (await this.#write(bytes)) return;
     }
@@ -128,53 +128,56 @@ export class LogFile {
     const file = this.#file!;
     let written = 0;
     try {
-      // Only the sync runs on another thread, because the handoff costs more than any other step.
+      // Write synchronously: a handoff to another thread costs more than any step but the sync.
       while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
       await file.syncData();
       const info = file.statSync();
-      if (info.size >= this.#length + written && isAtPath(info, this.#path)) {
-        this.#length = info.size;
+      if (info.size >= this.#lengthBytes + written && isAtPath(info, this.#path)) {
+        this.#lengthBytes = info.size;
         this.#writtenAt = Date.now();
         return true;
       }
     } catch (error) {
-      await undo(file, written);
-      throw cannotWrite(this.#path, error);
+      await undoWrite(file, written);
+      throw toWriteError(this.#path, error);
     }
-    await undo(file, written);
+    await undoWrite(file, written);
     this.close();
     return false;
   }
 
-  #isRotationDue(moreBytes: number): boolean {
+  #isRotationDue(appendedBytes: number): boolean {
     if (this.#rotation === undefined || this.#file === null) return false;
-    if (this.#failedAt !== null && performance.now() - this.#failedAt < ROTATION_RETRY_MS) {
+    if (
+      this.#rotationFailedAt !== null &&
+      performance.now() - this.#rotationFailedAt < ROTATION_RETRY_MS
+    ) {
       return false;
     }
-    const file = { length: this.#length, writtenAt: this.#writtenAt };
-    return isRotationDue(this.#rotation, file, moreBytes, Date.now());
+    const file = { length: this.#lengthBytes, writtenAt: this.#writtenAt };
+    return isRotationDue(this.#rotation, file, appendedBytes, Date.now());
   }
 
   /** Starts a new file with these lines. Returns false if they still have to be written. */
-  async #rotate(lines: Uint8Array, before: LogState): Promise<boolean> {
-    const bytes = concatBytes(encoder.encode(this.#header(before)), lines);
+  async #rotate(lines: Uint8Array, previousState: LogState): Promise<boolean> {
+    const bytes = concatBytes(encoder.encode(this.#formatHeader(previousState)), lines);
     try {
       const info = await this.#file!.stat();
       // Another program may just have rotated it.
-      if (info.size < this.#length || !isAtPath(info, this.#path)) return false;
+      if (info.size < this.#lengthBytes || !isAtPath(info, this.#path)) return false;
       const file = await rotate(this.#path, { mode: info.mode, writtenAt: this.#writtenAt }, bytes);
       this.close();
       this.#file = file;
     } catch (error) {
-      if (this.#failedAt === null) {
+      if (this.#rotationFailedAt === null) {
         this.onRotationFailed(`Cannot rotate ${this.#path}: ${fileReason(error)}`);
       }
-      this.#failedAt = performance.now();
+      this.#rotationFailedAt = performance.now();
       return false;
     }
-    this.#length = bytes.length;
+    this.#lengthBytes = bytes.length;
     this.#writtenAt = Date.now();
-    this.#failedAt = null;
+    this.#rotationFailedAt = null;
     return true;
   }
 
@@ -183,27 +186,27 @@ export class LogFile {
   ): Promise<{ readonly size: number; readonly tail: LogTail }> {
     const { file, info, tail } = await openAndLock(this.#path, this.#id, this.#mode, beforeRepair);
     this.#file = file;
-    this.#length = tail.length;
+    this.#lengthBytes = tail.length;
     this.#writtenAt = info.mtime?.getTime() ?? Date.now();
     this.#mode ??= info.mode;
     return { size: info.size, tail };
   }
 
   /** Opens the file that is now at the path. Returns the header that must be written first. */
-  async #reopen(before: LogState): Promise<string> {
+  async #reopen(previousState: LogState): Promise<string> {
     const { state } = (await this.#openAndLock()).tail;
-    const header = this.#header(before);
-    return header === this.#header(state) ? "" : header;
+    const header = this.#formatHeader(previousState);
+    return header === this.#formatHeader(state) ? "" : header;
   }
 
   /** Returns the markers that start a new file of the log. */
-  #header(state: LogState): string {
+  #formatHeader(state: LogState): string {
     return headerMarkers(state, this.#id).map(formatMarkerLine).join("");
   }
 }
 
 /** Removes the bytes just written, so that the next write starts on a new line. */
-async function undo(file: Deno.FsFile, bytes: number): Promise<void> {
+async function undoWrite(file: Deno.FsFile, bytes: number): Promise<void> {
   try {
     const { size } = await file.stat();
     if (bytes > 0) await file.truncate(Math.max(0, size - bytes));
@@ -226,16 +229,16 @@ async function openAndLock(
   for (let attempt = 1;; attempt++) {
     const file = await openFile(path, mode);
     try {
-      const { info, tail } = await examine(file, path, id);
-      // The previous owner may have rotated the file, and so released its lock, since it was opened
-      // here.
+      const { info, tail } = await lockAndReadTail(file, path, id);
+      // The previous owner may have rotated the file, releasing its lock, after this process opened
+      // it.
       if (attempt === MAX_REPLACEMENTS || isAtPath(info, path)) {
         await beforeRepair?.();
         await undoRotation(path, info);
-        // Truncate only if necessary, because the modification time determines the file's day.
+        // Truncate only if necessary, because daily rotation relies on the modification time.
         if (tail.length < info.size) await file.truncate(tail.length);
         if (info.size === 0) {
-          await syncParentFolder(path).catch((error) => Promise.reject(cannotWrite(path, error)));
+          await syncParentFolder(path).catch((error) => Promise.reject(toWriteError(path, error)));
         }
         return { file, info, tail };
       }
@@ -252,35 +255,35 @@ async function openFile(path: string, mode: number | null): Promise<Deno.FsFile>
     const options = { read: true, append: true, create: true };
     return await Deno.open(path, mode === null ? options : { ...options, mode: mode & 0o777 });
   } catch (error) {
-    throw cannotWrite(path, error);
+    throw toWriteError(path, error);
   }
 }
 
-function cannotWrite(path: string, cause: unknown): Error {
+function toWriteError(path: string, cause: unknown): Error {
   return new Error(`Cannot write ${path}: ${fileReason(cause)}`, { cause });
 }
 
-async function examine(file: Deno.FsFile, path: string, id: MemberId) {
-  const refuse = (reason: string, options?: ErrorOptions) =>
+async function lockAndReadTail(file: Deno.FsFile, path: string, id: MemberId) {
+  const unusableError = (reason: string, options?: ErrorOptions) =>
     new Error(`Cannot use ${path}: ${reason}`, options);
-  if (!(await file.stat()).isFile) throw refuse("it is not a regular file");
-  const isFree = await file.tryLock(true);
+  if (!(await file.stat()).isFile) throw unusableError("it is not a regular file");
+  const hasLock = await file.tryLock(true);
   const info = await file.stat();
   const tail: LogTail = await readLogTail(file, info.size).catch((error) => {
-    throw refuse(error instanceof SyntaxError ? error.message : fileReason(error), {
+    throw unusableError(error instanceof SyntaxError ? error.message : fileReason(error), {
       cause: error,
     });
   });
   if (tail.id !== null && tail.id !== id) {
-    throw refuse(`it is the log of ${tail.id}, not of ${id}`);
+    throw unusableError(`it is the log of ${tail.id}, not of ${id}`);
   }
-  if (isFree) return { info, tail };
-  throw new LockedError(refuse("another process is using it").message, tail);
+  if (hasLock) return { info, tail };
+  throw new LockedError(unusableError("another process is using it").message, tail);
 }
 
-function concatBytes(one: Uint8Array, other: Uint8Array): Uint8Array {
-  const both = new Uint8Array(one.length + other.length);
-  both.set(one);
-  both.set(other, one.length);
-  return both;
+function concatBytes(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const result = new Uint8Array(first.length + second.length);
+  result.set(first);
+  result.set(second, first.length);
+  return result;
 }

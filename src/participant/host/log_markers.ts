@@ -1,6 +1,6 @@
 /**
- * The marker lines in a participant's log, which start with `#`. Other lines that start with `#`
- * are ignored.
+ * Formats and parses the marker lines in a participant's log. Marker lines start with `#`, and
+ * unrecognized `#` lines are ignored. Their wording is part of the on-disk format.
  *
  * ```text
  * # store STORE after SEQ for ID
@@ -10,6 +10,9 @@
  * # deleted: the store lost messages SEQ to SEQ
  * # replaced: another store begins; later messages of the earlier one won't come
  * ```
+ *
+ * The last one means that the store was replaced, so no more messages will arrive from the old
+ * store.
  */
 
 import type { LogMarker, LossMarker } from "../../persistent/protocol/log_state.ts";
@@ -17,12 +20,13 @@ import { describeRange } from "../../persistent/protocol/messages.ts";
 
 export type { LossMarker };
 
-const STORE = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
-const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
-const RESTORED =
+const STORE_PATTERN = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
+const EPOCHS_PATTERN = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
+const RESTORED_PATTERN =
   /^# restored: the store lost all messages after (\d{1,15})(?:, at least up to (\d{1,15}))?$/;
-const DELETED = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
-const REPLACED = "# replaced: another store begins; later messages of the earlier one won't come";
+const DELETED_PATTERN = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
+const REPLACED_LINE =
+  "# replaced: another store begins; later messages of the earlier one won't come";
 
 /** Formats a marker, including the line break. */
 export function formatMarkerLine(marker: LogMarker): string {
@@ -34,10 +38,10 @@ export function formatMarkerLine(marker: LogMarker): string {
     case "deregistered":
       return "# deregistered\n";
     case "replaced":
-      return `${REPLACED}\n`;
+      return `${REPLACED_LINE}\n`;
     case "restored": {
-      const known = marker.upTo > marker.after ? `, at least up to ${marker.upTo}` : "";
-      return `# restored: the store lost all messages after ${marker.after}${known}\n`;
+      const lostRange = marker.upTo > marker.after ? `, at least up to ${marker.upTo}` : "";
+      return `# restored: the store lost all messages after ${marker.after}${lostRange}\n`;
     }
     case "deleted":
       return `# deleted: the store lost messages ${marker.first} to ${marker.last}\n`;
@@ -50,20 +54,20 @@ export function formatMarkerLine(marker: LogMarker): string {
  */
 export function parseMarkerLine(line: string): LogMarker | null {
   if (line === "# deregistered") return { type: "deregistered" };
-  if (line === REPLACED) return { type: "replaced" };
+  if (line === REPLACED_LINE) return { type: "replaced" };
   let match: RegExpExecArray | null;
-  if ((match = STORE.exec(line)) !== null) {
+  if ((match = STORE_PATTERN.exec(line)) !== null) {
     return { type: "store", store: match[1]!, after: Number(match[2]), id: match[3]! };
   }
-  if ((match = EPOCHS.exec(line)) !== null) {
+  if ((match = EPOCHS_PATTERN.exec(line)) !== null) {
     const epochs = [...match[1]!.matchAll(/ (\S+)@(\d+)/g)]
       .map(([, id, after]) => ({ id: id!, after: Number(after) }));
     return { type: "epochs", epochs };
   }
-  if ((match = RESTORED.exec(line)) !== null) {
+  if ((match = RESTORED_PATTERN.exec(line)) !== null) {
     return { type: "restored", after: Number(match[1]), upTo: Number(match[2] ?? match[1]) };
   }
-  if ((match = DELETED.exec(line)) !== null) {
+  if ((match = DELETED_PATTERN.exec(line)) !== null) {
     return { type: "deleted", first: Number(match[1]), last: Number(match[2]) };
   }
   return null;
@@ -84,8 +88,8 @@ export function describeLoss(loss: LossMarker): string {
       `before this member got ${pronoun}`;
   }
   const { after, upTo } = loss;
-  const end = after === 0 ? "has no messages" : `ends at message ${after}`;
-  const known = upTo > after ? `, including ${describeRange(after + 1, upTo)}` : "";
-  return `the coordinator's store was restored from an older copy, which ${end}: it has lost all ` +
-    `that was sent between that copy and the restore${known}, and uses those numbers again`;
+  const endPosition = after === 0 ? "has no messages" : `ends at message ${after}`;
+  const lostRange = upTo > after ? `, including ${describeRange(after + 1, upTo)}` : "";
+  return `the coordinator's store was restored from an older copy, which ${endPosition}: messages sent after ` +
+    `that copy are lost${lostRange}, and their sequence numbers will be reused`;
 }

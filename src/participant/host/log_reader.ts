@@ -22,13 +22,13 @@ import {
 export type LogEntry =
   | { readonly type: "message"; readonly message: Message }
   /**
-   * `isHead`: the marker starts a file, so it may only repeat the state at the end of the previous
-   * one.
+   * `isHead` is true if the marker starts a file, where it may just repeat the previous file's
+   * final state.
    */
   | LogMarker & { readonly isHead: boolean }
   /**
-   * The file ends in a torn write, from a crash or from a write in progress. `hidesLines`: there
-   * are zero bytes with line breaks after them.
+   * The file ends in a torn write, from a crash or from a write in progress. `hidesLines` is true
+   * if further lines follow the zero bytes.
    */
   | {
     readonly type: "torn";
@@ -43,11 +43,11 @@ export class UnreadableLog extends Error {}
 const CHUNK_BYTES = 64 * 1024;
 
 /** Escaping expands a payload byte to at most four, and the other columns are short. */
-const LINE_BYTES_MAX = 4 * MAX_TEXT_BYTES + 1024;
+const MAX_LINE_BYTES = 4 * MAX_TEXT_BYTES + 1024;
 
 const NEWLINE = 10;
-const COLUMNS = "expected number, time, sender and text, with tabs between them";
-const NOT_A_LOG = "it isn't the log of a participant";
+const BAD_COLUMNS_REASON = "expected number, time, sender and text, with tabs between them";
+const NOT_A_LOG_REASON = "it isn't the log of a participant";
 
 /** The signatures of other file types, in Latin-1. */
 const SIGNATURES: readonly (readonly [start: RegExp, reason: string])[] = [
@@ -60,28 +60,29 @@ const SIGNATURES: readonly (readonly [start: RegExp, reason: string])[] = [
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
-type Source = Awaited<ReturnType<typeof openToRead>>;
+type ReadableFile = Awaited<ReturnType<typeof openToRead>>;
 
 /**
  * Yields a log's entries in batches.
  *
- * @throws {UnreadableLog} After yielding all entries before the error.
+ * @throws {UnreadableLogError} after yielding all entries before the error.
  */
 export async function* readLog(path: string): AsyncGenerator<readonly LogEntry[]> {
   // Open the current file first: any part that is rotated afterwards is this file or a later one.
-  const opened = await open(path).catch((error: UnreadableLog) => error);
-  using current = opened instanceof UnreadableLog ? null : opened;
-  const parts = await partsBefore(path, current);
-  const isMissing = opened instanceof UnreadableLog && opened.cause instanceof Deno.errors.NotFound;
-  if (current === null && !(isMissing && parts.length > 0)) throw opened;
+  const fileOrError = await openLogFile(path).catch((error: UnreadableLog) => error);
+  using current = fileOrError instanceof UnreadableLog ? null : fileOrError;
+  const parts = await listPartsBefore(path, current);
+  const isMissing = fileOrError instanceof UnreadableLog &&
+    fileOrError.cause instanceof Deno.errors.NotFound;
+  if (current === null && !(isMissing && parts.length > 0)) throw fileOrError;
   for (const part of parts) {
-    using file = await open(part);
+    using file = await openLogFile(part);
     yield* readFile(file, part);
   }
   if (current !== null) yield* readFile(current, path);
 }
 
-async function open(path: string): Promise<Source> {
+async function openLogFile(path: string): Promise<ReadableFile> {
   try {
     return await openToRead(path);
   } catch (error) {
@@ -89,18 +90,23 @@ async function open(path: string): Promise<Source> {
   }
 }
 
-async function partsBefore(path: string, current: Source | null): Promise<readonly string[]> {
-  const own = current instanceof Deno.FsFile ? await current.stat() : null;
-  if (current !== null && !own?.isFile) return [];
+async function listPartsBefore(
+  path: string,
+  current: ReadableFile | null,
+): Promise<readonly string[]> {
+  const currentInfo = current instanceof Deno.FsFile ? await current.stat() : null;
+  if (current !== null && !currentInfo?.isFile) return [];
   // A participant can't rotate in a folder that it may not list.
   const parts = await listParts(path).catch(unlessTransient([]));
-  if (own === null) return parts;
-  for (const [i, part] of parts.entries()) if (isAtPath(own, part)) return parts.slice(0, i);
+  if (currentInfo === null) return parts;
+  for (const [i, part] of parts.entries()) {
+    if (isAtPath(currentInfo, part)) return parts.slice(0, i);
+  }
   return parts;
 }
 
-async function* readFile(file: Source, path: string): AsyncGenerator<readonly LogEntry[]> {
-  const lines = new LogParser(path);
+async function* readFile(file: ReadableFile, path: string): AsyncGenerator<readonly LogEntry[]> {
+  const parser = new LogParser(path);
   const chunk = new Uint8Array(CHUNK_BYTES);
   for (let count: number | null = 0; count !== null;) {
     count = await file.read(chunk).catch((error) => {
@@ -108,8 +114,8 @@ async function* readFile(file: Source, path: string): AsyncGenerator<readonly Lo
     });
     const entries: LogEntry[] = [];
     try {
-      if (count === null) lines.end(entries);
-      else lines.push(chunk.subarray(0, count), entries);
+      if (count === null) parser.end(entries);
+      else parser.push(chunk.subarray(0, count), entries);
     } catch (error) {
       yield entries;
       throw error;
@@ -122,14 +128,14 @@ async function* readFile(file: Source, path: string): AsyncGenerator<readonly Lo
 export class LogParser {
   readonly #path: string;
   /** The incomplete last line. */
-  #rest: Buffer = Buffer.alloc(0);
-  #line = 1;
+  #partialLine: Buffer = Buffer.alloc(0);
+  #lineNumber = 1;
   #hasEntries = false;
   /**
    * Bytes since the first zero. A machine crash leaves zeros in place of unsynced data, and the
    * participant receives everything after that again.
    */
-  #unsafeBytes = 0;
+  #bytesSinceZero = 0;
   #hidesLines = false;
 
   constructor(path: string) {
@@ -137,44 +143,51 @@ export class LogParser {
   }
 
   push(bytes: Uint8Array, entries: LogEntry[]): void {
-    const zero = this.#unsafeBytes > 0 ? 0 : bytes.indexOf(0);
-    const known = Buffer.concat([this.#rest, zero < 0 ? bytes : bytes.subarray(0, zero)]);
-    if (this.#line === 1) {
-      this.#rejectOtherFormats(Buffer.concat([this.#rest, bytes.subarray(0, 32)]));
+    const zeroIndex = this.#bytesSinceZero > 0 ? 0 : bytes.indexOf(0);
+    const validBytes = Buffer.concat([
+      this.#partialLine,
+      zeroIndex < 0 ? bytes : bytes.subarray(0, zeroIndex),
+    ]);
+    if (this.#lineNumber === 1) {
+      this.#rejectOtherFormats(Buffer.concat([this.#partialLine, bytes.subarray(0, 32)]));
     }
     let start = 0;
-    for (let end; (end = known.indexOf(NEWLINE, start)) >= 0; start = end + 1, this.#line++) {
-      const entry = this.#parse(known.subarray(start, end));
+    for (
+      let end;
+      (end = validBytes.indexOf(NEWLINE, start)) >= 0;
+      start = end + 1, this.#lineNumber++
+    ) {
+      const entry = this.#parse(validBytes.subarray(start, end));
       if (entry === null) continue;
       entries.push(entry);
       this.#hasEntries = true;
     }
-    this.#rest = known.subarray(start);
-    if (zero >= 0) {
-      this.#unsafeBytes += bytes.length - zero;
-      this.#hidesLines ||= bytes.includes(NEWLINE, zero);
+    this.#partialLine = validBytes.subarray(start);
+    if (zeroIndex >= 0) {
+      this.#bytesSinceZero += bytes.length - zeroIndex;
+      this.#hidesLines ||= bytes.includes(NEWLINE, zeroIndex);
     }
-    if (this.#rest.length > LINE_BYTES_MAX) throw this.#damagedError("it is too long");
-    if (this.#unsafeBytes > UNSAFE_BYTES) throw this.#damagedError("it has zero bytes");
+    if (this.#partialLine.length > MAX_LINE_BYTES) throw this.#damagedError("it is too long");
+    if (this.#bytesSinceZero > UNSAFE_BYTES) throw this.#damagedError("it has zero bytes");
   }
 
   end(entries: LogEntry[]): void {
-    const rest = this.#rest.toString().trim();
+    const rest = this.#partialLine.toString().trim();
     const isPartialLine = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
-    if (!this.#hasEntries && (!isPartialLine || this.#line > 1)) {
-      throw this.#damagedError(NOT_A_LOG);
+    if (!this.#hasEntries && (!isPartialLine || this.#lineNumber > 1)) {
+      throw this.#damagedError(NOT_A_LOG_REASON);
     }
-    if (rest === "" && this.#unsafeBytes === 0) return;
+    if (rest === "" && this.#bytesSinceZero === 0) return;
     if (rest !== "" && !isLinePrefix(rest)) {
-      const isSeveral = /^(?:#|\d+\t)/.test(rest);
-      throw isSeveral
+      const isJoinedLines = /^(?:#|\d+\t)/.test(rest);
+      throw isJoinedLines
         ? new UnreadableLog(`${this.#path}: ${LINE_ENDS}`)
-        : this.#damagedError(COLUMNS);
+        : this.#damagedError(BAD_COLUMNS_REASON);
     }
     entries.push({
       type: "torn",
       path: this.#path,
-      line: this.#line,
+      line: this.#lineNumber,
       hidesLines: this.#hidesLines,
     });
   }
@@ -200,7 +213,7 @@ export class LogParser {
     }
     const message = parseMessageLine(text);
     if (message !== null) return { type: "message", message };
-    throw this.#damagedError(COLUMNS);
+    throw this.#damagedError(BAD_COLUMNS_REASON);
   }
 
   #decode(bytes: Uint8Array): string {
@@ -212,7 +225,7 @@ export class LogParser {
   }
 
   #damagedError(reason: string): UnreadableLog {
-    if (!this.#hasEntries) return new UnreadableLog(`${this.#path}: ${NOT_A_LOG}`);
-    return new UnreadableLog(`${this.#path}:${this.#line}: the line is damaged: ${reason}`);
+    if (!this.#hasEntries) return new UnreadableLog(`${this.#path}: ${NOT_A_LOG_REASON}`);
+    return new UnreadableLog(`${this.#path}:${this.#lineNumber}: the line is damaged: ${reason}`);
   }
 }

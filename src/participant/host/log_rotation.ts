@@ -7,7 +7,7 @@
  * The log's path always refers to a file that records where to resume. The full file first gets a
  * hard link with the part's name, and then a new file, complete and synced, is renamed over the
  * log's path. A crash in between leaves one file with both names, and the next start removes the
- * second.
+ * part's name.
  */
 
 import { directoryPrefix, isAtPath, syncParentFolder } from "../../persistent/host/file_paths.ts";
@@ -15,17 +15,19 @@ import { directoryPrefix, isAtPath, syncParentFolder } from "../../persistent/ho
 /** When to start a new file: before the log would exceed this many bytes, or on a new day. */
 export type Rotation = number | "daily";
 
-const SUFFIX = /^\.(\d{4}-\d\d-\d\d)\.(\d{6})$/;
+const PART_SUFFIX_PATTERN = /^\.(\d{4}-\d\d-\d\d)\.(\d{6})$/;
 
-/** Whether a file must be rotated before `extraDatagramBytes` are appended. */
+/** Whether a file must be rotated before `appendedBytes` more are written. */
 export function isRotationDue(
   rotation: Rotation,
   { length, writtenAt }: { readonly length: number; readonly writtenAt: number },
-  moreBytes: number,
+  appendedBytes: number,
   now: number,
 ): boolean {
   if (length === 0) return false;
-  return rotation === "daily" ? utcDay(writtenAt) !== utcDay(now) : length + moreBytes > rotation;
+  return rotation === "daily"
+    ? utcDay(writtenAt) !== utcDay(now)
+    : length + appendedBytes > rotation;
 }
 
 /** Returns the paths of a log's rotated parts, oldest first. */
@@ -35,7 +37,9 @@ export async function listParts(log: string): Promise<string[]> {
   const parts: string[] = [];
   for await (const { name } of Deno.readDir(folder || ".")) {
     const part = folder + name;
-    if (part.startsWith(path) && SUFFIX.test(part.slice(path.length))) parts.push(part);
+    if (part.startsWith(path) && PART_SUFFIX_PATTERN.test(part.slice(path.length))) {
+      parts.push(part);
+    }
   }
   return parts.sort();
 }
@@ -44,7 +48,7 @@ export async function listParts(log: string): Promise<string[]> {
  * Turns a log's file into its latest part and creates a new file, which it returns open and locked.
  *
  * @param bytes The initial contents of the new file.
- * @throws {Error} from Deno. The bytes are then in no file.
+ * @throws {Error} from Deno. In that case `bytes` haven't been written to any file.
  */
 export async function rotate(
   log: string,
@@ -81,11 +85,11 @@ export async function rotate(
 }
 
 /** Undoes a rotation that a crash interrupted. The caller must hold the log's lock. */
-export async function undoRotation(log: string, own: Deno.FileInfo): Promise<void> {
-  if (own.nlink === 1) return;
+export async function undoRotation(log: string, logInfo: Deno.FileInfo): Promise<void> {
+  if (logInfo.nlink === 1) return;
   // Nothing can have been rotated in a folder that can't be listed.
   for (const part of await listParts(log).catch(() => [])) {
-    if (!isAtPath(own, part)) continue;
+    if (!isAtPath(logInfo, part)) continue;
     await Deno.remove(tempPathFor(await resolveLink(log))).catch(() => {}); // It may not have been created yet.
     await Deno.remove(part);
   }
@@ -93,11 +97,11 @@ export async function undoRotation(log: string, own: Deno.FileInfo): Promise<voi
 
 /** Returns a suffix that sorts after the latest one, even if the clock was set back. */
 function nextSuffix(latest: string | undefined, writtenAt: number): string {
-  const [, latestDay = "", number = "0"] = SUFFIX.exec(latest ?? "") ?? [];
+  const [, latestDay = "", counter = "0"] = PART_SUFFIX_PATTERN.exec(latest ?? "") ?? [];
   const day = utcDay(writtenAt);
   if (day > latestDay) return `.${day}.000001`;
-  if (number === "999999") return `.${utcDay(Date.parse(latestDay) + DAY_MS)}.000001`;
-  return `.${latestDay}.${String(Number(number) + 1).padStart(6, "0")}`;
+  if (counter === "999999") return `.${utcDay(Date.parse(latestDay) + DAY_MS)}.000001`;
+  return `.${latestDay}.${String(Number(counter) + 1).padStart(6, "0")}`;
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -25,23 +25,22 @@ import {
 import type { DeliveryReceiver } from "./delivery_receiver.ts";
 
 /**
- * The timeout for a single coordinator; with several it is shorter. A coordinator sends a heartbeat
- * every second. The timeout is shorter than for an inbound connection, because only this side can
- * replace a dead one.
+ * The timeout for connecting and for receiving `open`; with several coordinators it is shorter. It
+ * is below an inbound connection's timeout, because only this side can replace a dead connection.
  */
-const TIMEOUT_MS: Millis = 5000;
+const CONNECT_TIMEOUT_MS: Millis = 5000;
 
 /** A connection that has lasted this long resets the backoff. */
-const STABLE_MS: Millis = 1000;
+const STABLE_CONNECTION_MS: Millis = 1000;
 
 /** Keeps a delivery connection open for one session. */
 export class OutboundConnection {
-  readonly #receive: Receive;
+  readonly #receiveRequest: Receive;
   readonly #receiver: DeliveryReceiver;
   readonly #selector: CoordinatorSelector;
   readonly #authenticator: Authenticator | undefined;
-  readonly #stopping = new AbortController();
-  readonly #running: Promise<void>;
+  readonly #stopController = new AbortController();
+  readonly #runLoop: Promise<void>;
   #failure: string | null = null;
 
   /** Starts connecting. */
@@ -51,11 +50,11 @@ export class OutboundConnection {
     selector: CoordinatorSelector,
     authenticator: Authenticator | undefined,
   ) {
-    this.#receive = receive;
+    this.#receiveRequest = receive;
     this.#receiver = receiver;
     this.#selector = selector;
     this.#authenticator = authenticator;
-    this.#running = this.#run();
+    this.#runLoop = this.#run();
   }
 
   /** Why the last attempt failed, or null if it succeeded. */
@@ -65,15 +64,15 @@ export class OutboundConnection {
 
   /** Closes the connection and stops reconnecting. */
   async close(): Promise<void> {
-    this.#stopping.abort();
-    await this.#running;
+    this.#stopController.abort();
+    await this.#runLoop;
   }
 
   async #run(): Promise<void> {
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     const backoff = new ReconnectBackoff();
     while (!signal.aborted) {
-      if (await this.#connectToAny() >= STABLE_MS) backoff.reset();
+      if (await this.#connectToAny() >= STABLE_CONNECTION_MS) backoff.reset();
       // The jitter spreads out the members that lost their coordinator at the same time.
       await pause(backoff.after(0) * (1 + Math.random()) / 2, signal);
     }
@@ -85,7 +84,7 @@ export class OutboundConnection {
       try {
         return await this.#receiveFrom(address);
       } catch (error) {
-        if (this.#stopping.signal.aborted) break;
+        if (this.#stopController.signal.aborted) break;
         this.#failure = (error as Error).message;
         this.#selector.markFailed(address);
       }
@@ -94,8 +93,8 @@ export class OutboundConnection {
   }
 
   async #receiveFrom(address: Address): Promise<Millis> {
-    const { signal } = this.#stopping;
-    const timeoutMs = Math.min(TIMEOUT_MS, this.#selector.attemptTimeoutMs(Infinity));
+    const { signal } = this.#stopController;
+    const timeoutMs = Math.min(CONNECT_TIMEOUT_MS, this.#selector.attemptTimeoutMs(Infinity));
     using connection = await connectTcp("coordinator", address, {
       timeoutMs,
       deadlineMs: timeoutMs,
@@ -104,14 +103,14 @@ export class OutboundConnection {
       signal,
     });
     using _stop = addAbortListener(signal, () => connection.close());
-    void connection.send(this.#receive);
+    void connection.send(this.#receiveRequest);
     const open = await awaitOpen(connection, address);
     this.#failure = null;
     const openedAt = performance.now();
-    const why = await this.#receiver.serve(connection, open);
+    const closeReason = await this.#receiver.serve(connection, open);
     await connection.finish();
     // Try another coordinator next, because a suspended one still accepts connections.
-    if (why === null && !signal.aborted) this.#selector.markFailed(address);
+    if (closeReason === null && !signal.aborted) this.#selector.markFailed(address);
     return performance.now() - openedAt;
   }
 }
@@ -124,5 +123,5 @@ async function awaitOpen(connection: TcpConnection, address: Address): Promise<O
   const reply = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);
   if (reply.type === "open") return reply;
   if (reply.type === "error") throw new Error(reply.reason);
-  throw new ProtocolMismatch(address, "its first message wasn't open");
+  throw new ProtocolMismatch(address, 'expected "open" as the first message');
 }

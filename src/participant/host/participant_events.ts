@@ -35,13 +35,13 @@ export type ParticipantEvent =
   }
   | { readonly type: "warning"; readonly reason: string };
 
-/** Either the command succeeded and the coordinator has stored it, or the reason why not. */
+/** The result of a command: the coordinator has stored it, or it failed for `reason`. */
 export type CommandOutcome =
   | { readonly ok: true; readonly seq: number }
   | {
     readonly ok: false;
     readonly reason: string;
-    /** The member's state according to the coordinator. */
+    /** The member's status according to the coordinator. Named after the reply's wire field. */
     readonly standing?: MemberStatus | undefined;
   };
 

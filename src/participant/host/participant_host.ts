@@ -55,7 +55,7 @@ export type {
 
 /**
  * The coordinator needs up to this long to detect that another process with this ID has died. Until
- * then, `join` retries at the second interval.
+ * then, `join` keeps retrying.
  */
 const ID_CONFLICT_TIMEOUT_MS: Millis = 5000;
 const ID_CONFLICT_RETRY_MS: Millis = 250;
@@ -80,17 +80,17 @@ export class ParticipantHost {
   readonly #participant: Participant;
   readonly #route: DeliveryRoute;
   readonly #queue: QueueFile;
-  readonly #sender: QueueSender;
+  readonly #queueSender: QueueSender;
   #isCommandRunning = false;
   /** Whether the user has been warned that the current command can't reach the coordinator. */
   #hasWarned = false;
-  #state: ParticipantState;
+  #lastReportedState: ParticipantState;
   /**
    * The options of the current session. Null after the participant has left, or after the
    * coordinator has permanently closed its connection.
    */
   #sessionOptions: SessionOptions | null = null;
-  #closed: Promise<void> | null = null;
+  #closePromise: Promise<void> | null = null;
 
   /** The files from which a torn last line was removed. */
   readonly repairs: { readonly path: string; readonly bytes: number }[] = [];
@@ -103,14 +103,16 @@ export class ParticipantHost {
    */
   static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
     const queue = new QueueFile(options.log, options.id);
-    let bytes = 0;
+    let queueRepairedBytes = 0;
     try {
       const log = await ParticipantLog.open(options.log, options.id, options.rotate, async () => {
-        bytes = await queue.load();
+        queueRepairedBytes = await queue.load();
       });
       const host = new ParticipantHost(options, log, queue);
       if (log.repairedBytes > 0) host.repairs.push({ path: options.log, bytes: log.repairedBytes });
-      if (bytes > 0) host.repairs.push({ path: queue.path, bytes });
+      if (queueRepairedBytes > 0) {
+        host.repairs.push({ path: queue.path, bytes: queueRepairedBytes });
+      }
       return host;
     } catch (error) {
       await queue.close();
@@ -122,21 +124,21 @@ export class ParticipantHost {
     this.#options = options;
     this.#requests = new ParticipantRequests(options, (reason) => this.#warnOnce(reason));
     this.#queue = queue;
-    this.#sender = new QueueSender(this.#queue, {
+    this.#queueSender = new QueueSender(this.#queue, {
       refusal: () => this.#participant.refusal("msend"),
       send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),
       onEvent: options.onEvent,
     });
     this.#log = log;
     this.#participant = new Participant(options.id, log.state);
-    this.#state = this.#participant.state;
+    this.#lastReportedState = this.#participant.state;
     this.#route = new DeliveryRoute({
       options,
       participant: this.#participant,
       log,
       requests: this.#requests,
       refreshStatus: () => this.#refreshStatus(),
-      onUpdate: (update) => this.#update(update),
+      onUpdate: (update) => this.#applyLogUpdate(update),
       onStateChange: (why) => this.#onStateChange(why),
     });
     log.setListener({
@@ -232,7 +234,10 @@ export class ParticipantHost {
 
   /** Goes offline but remains a member. Closes the port. */
   disconnect(timeoutMs?: Millis): Promise<CommandOutcome> {
-    return this.#exclusively("disconnect", () => this.#execute({ type: "disconnect" }, timeoutMs));
+    return this.#runExclusively(
+      "disconnect",
+      () => this.#execute({ type: "disconnect" }, timeoutMs),
+    );
   }
 
   /** Ends the membership and closes the port. Refused if queued messages would be lost. */
@@ -245,7 +250,7 @@ export class ParticipantHost {
         } would be lost: join first, or quit and delete ${this.#queue.path}`;
       if (reason !== null) return { ok: false, reason };
     }
-    return await this.#exclusively("deregister", () => this.#execute({ type: "deregister" }));
+    return await this.#runExclusively("deregister", () => this.#execute({ type: "deregister" }));
   }
 
   /**
@@ -267,7 +272,7 @@ export class ParticipantHost {
    * reason if messages remain, otherwise null.
    */
   sendQueued(): Promise<string | null> {
-    return this.#sender.flush();
+    return this.#queueSender.flush();
   }
 
   /**
@@ -290,7 +295,7 @@ export class ParticipantHost {
 
   /** Abandons the current command, which may or may not have been executed. */
   cancel(): void {
-    void this.#sender.stop();
+    void this.#queueSender.stop();
     this.#requests.cancel();
   }
 
@@ -307,7 +312,7 @@ export class ParticipantHost {
    * its last acknowledgement, and unsynced messages are redelivered.
    */
   close(): Promise<void> {
-    return this.#closed ??= this.#close();
+    return this.#closePromise ??= this.#close();
   }
 
   // --- commands
@@ -329,7 +334,7 @@ export class ParticipantHost {
     execute: (start: StartCommand) => Promise<CommandOutcome>,
   ): Promise<CommandOutcome> {
     const { signal } = this.#requests;
-    const outcome = await this.#exclusively(type, async () => {
+    const outcome = await this.#runExclusively(type, async () => {
       const { takeOver } = this.#options;
       let address: Address;
       try {
@@ -348,7 +353,7 @@ export class ParticipantHost {
         return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
       }
     }
-    if (this.queued > 0 && !signal.aborted) void this.#sender.flush();
+    if (this.queued > 0 && !signal.aborted) void this.#queueSender.flush();
     return outcome;
   }
 
@@ -389,7 +394,7 @@ export class ParticipantHost {
       try {
         await this.#log.claim();
         this.#participant.resetFromLog(this.#log.state);
-        this.#state = this.state;
+        this.#lastReportedState = this.state;
       } catch (error) {
         const { message } = error as Error;
         if (!shouldWait || signal.aborted) return message;
@@ -405,20 +410,20 @@ export class ParticipantHost {
 
   async #join(start: StartCommand): Promise<CommandOutcome> {
     const { signal } = this.#requests;
-    for (const end = performance.now() + ID_CONFLICT_TIMEOUT_MS;;) {
+    for (const deadline = performance.now() + ID_CONFLICT_TIMEOUT_MS;;) {
       const outcome = await this.#execute(start);
       if (outcome.ok || signal.aborted) return outcome;
       if (outcome.standing === "unknown") {
         return await this.#execute({ ...start, type: "register" });
       }
-      if (outcome.standing !== "online" || performance.now() > end) return outcome;
+      if (outcome.standing !== "online" || performance.now() > deadline) return outcome;
       // The coordinator may not have detected yet that this member's previous process has died.
       this.#warnOnce(outcome.reason);
       await pause(ID_CONFLICT_RETRY_MS, signal);
     }
   }
 
-  async #exclusively(
+  async #runExclusively(
     command: CommandName,
     action: () => Promise<CommandOutcome>,
   ): Promise<CommandOutcome> {
@@ -431,7 +436,7 @@ export class ParticipantHost {
       return await action();
     } finally {
       this.#isCommandRunning = false;
-      this.#state = this.state; // A commanded change isn't reported as an event.
+      this.#lastReportedState = this.state; // A change caused by a command isn't reported as an event.
       await this.#onStateChange(null);
     }
   }
@@ -449,7 +454,7 @@ export class ParticipantHost {
       this.#participant.unanswered(request.request);
       return { ok: false, reason: (error as Error).message };
     }
-    this.#update(this.#participant.answered(reply));
+    this.#applyLogUpdate(this.#participant.answered(reply));
     const { type } = request;
     if (reply.type === "error") {
       return { ok: false, reason: reply.reason, standing: reply.standing };
@@ -458,15 +463,15 @@ export class ParticipantHost {
     if (type !== "msend") await this.#log.flush();
     if (!("address" in request)) return { ok: true, seq: reply.seq };
     if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
-    if (type === "register" || reply.store !== state.store) this.#warnOfDuplicate();
+    if (type === "register" || reply.store !== state.store) this.#warnAboutDuplicate();
     return { ok: true, seq: this.#participant.sessionStart ?? reply.seq };
   }
 
   /**
    * Warns of a possible duplicate: a new membership has started, and the coordinator may have
-   * dropped the answers of the old one.
+   * dropped the old one's deduplication records.
    */
-  #warnOfDuplicate(): void {
+  #warnAboutDuplicate(): void {
     if (!this.#queue.messages[0]?.isTried) return;
     const reason =
       "the first queued message was in flight when the earlier membership ended; it is sent " +
@@ -474,7 +479,7 @@ export class ParticipantHost {
     this.#options.onEvent({ type: "warning", reason });
   }
 
-  #update({ markers, gaps }: LogUpdate): void {
+  #applyLogUpdate({ markers, gaps }: LogUpdate): void {
     this.#log.remark(markers);
     for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
   }
@@ -492,8 +497,8 @@ export class ParticipantHost {
   async #onStateChange(why: LinkCloseReason | null): Promise<void> {
     if (this.#isCommandRunning) return;
     const { state } = this;
-    if (state !== this.#state) {
-      this.#state = state;
+    if (state !== this.#lastReportedState) {
+      this.#lastReportedState = state;
       if (why !== null) this.#sessionOptions = null;
       this.#options.onEvent({ type: "changed", state, why });
     }
@@ -516,7 +521,7 @@ export class ParticipantHost {
 
   async #close(): Promise<void> {
     this.cancel();
-    await Promise.all([this.#route.close(), this.#sender.stop()]);
+    await Promise.all([this.#route.close(), this.#queueSender.stop()]);
     await this.#queue.close();
     await this.#log.close();
   }

@@ -38,16 +38,16 @@ interface Batch {
 export class ParticipantLog {
   readonly #file: LogFile;
   /** Aborted when failed writes are no longer retried. */
-  readonly #retrying = new AbortController();
+  readonly #retryController = new AbortController();
   /** The state including all appended lines, synced or not. */
   #state: LogState;
   /** The state on disk. */
-  #written: LogState;
+  #durableState: LogState;
   readonly #lines = new LineBuffer();
   readonly #messageLines = new MessageLineWriter(this.#lines);
   /** The batch for the lines in `#lines`. */
-  #next: Batch = emptyBatch();
-  #writing: Promise<void> | null = null;
+  #nextBatch: Batch = emptyBatch();
+  #writeLoop: Promise<void> | null = null;
   #events: LogEvents | null = null;
   /** Why the last write failed, or null if it succeeded. */
   #failure: string | null = null;
@@ -80,7 +80,7 @@ export class ParticipantLog {
 
   private constructor(file: LogFile, state: LogState, repairedBytes: number) {
     this.#file = file;
-    this.#state = this.#written = state;
+    this.#state = this.#durableState = state;
     this.repairedBytes = repairedBytes;
   }
 
@@ -105,7 +105,7 @@ export class ParticipantLog {
    * @throws {Error} with a one-line message that names the file.
    */
   async claim(): Promise<void> {
-    this.#state = this.#written = await this.#file.claim();
+    this.#state = this.#durableState = await this.#file.claim();
   }
 
   setListener(events: LogEvents): void {
@@ -114,11 +114,11 @@ export class ParticipantLog {
       events.onWarning(`${reason}; logging continues in the same file`);
   }
 
-  remark(remarks: readonly LogMarker[]): void {
-    for (const remark of remarks) {
-      this.#state = applyMarker(this.#state, remark);
-      this.#lines.text(formatMarkerLine(remark));
-      this.#writing ??= this.#write();
+  remark(markers: readonly LogMarker[]): void {
+    for (const marker of markers) {
+      this.#state = applyMarker(this.#state, marker);
+      this.#lines.text(formatMarkerLine(marker));
+      this.#writeLoop ??= this.#runWriteLoop();
     }
   }
 
@@ -126,21 +126,24 @@ export class ParticipantLog {
   append(messages: readonly Message[]): void {
     for (const message of messages) {
       this.#messageLines.write(message);
-      this.#next.messages.push(message);
+      this.#nextBatch.messages.push(message);
     }
     const last = messages.at(-1);
     if (last !== undefined) this.#state = { ...this.#state, logged: last.seq, at: last.at };
-    this.#writing ??= this.#write();
+    this.#writeLoop ??= this.#runWriteLoop();
   }
 
-  /** Resolves when everything appended so far is on disk or has been abandoned. */
+  /**
+   * Resolves when everything appended so far is on disk or has been abandoned. Batches complete in
+   * order, so awaiting the next one also covers the write in progress.
+   */
   async flush(): Promise<void> {
-    if (this.#writing !== null) await this.#next.written.promise;
+    if (this.#writeLoop !== null) await this.#nextBatch.written.promise;
   }
 
   /** Makes the next failed write final. Called when the process is about to exit. */
   stopRetrying(): void {
-    this.#retrying.abort();
+    this.#retryController.abort();
   }
 
   /** Tries once to write the pending lines, and releases the file. */
@@ -148,44 +151,41 @@ export class ParticipantLog {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.stopRetrying();
-    await this.#writing;
+    await this.#writeLoop;
     this.#file.close();
   }
 
-  /**
-   * Writes batches until none is left. Waiting for the next batch includes waiting for the current
-   * one.
-   */
-  async #write(): Promise<void> {
-    // Let all frames of a push arrive first, or each would need its own sync.
+  /** Writes batches until none is left. */
+  async #runWriteLoop(): Promise<void> {
+    // Let all frames of a delivery arrive first, or each would need its own sync.
     await new Promise((resolve) => setImmediate(resolve));
     while (!this.#lines.isEmpty) {
-      const batch = this.#next;
-      this.#next = emptyBatch();
+      const batch = this.#nextBatch;
+      this.#nextBatch = emptyBatch();
       const state = this.#state;
       if (await this.#writeBatch(this.#lines.lend())) {
-        this.#written = state;
+        this.#durableState = state;
         if (state.store === this.#state.store) this.#events?.onDurable(state.logged);
         if (batch.messages.length > 0) this.#events?.onLogged(batch.messages);
       }
       batch.written.resolve();
     }
-    this.#next.written.resolve();
-    this.#next = emptyBatch();
-    this.#writing = null;
+    this.#nextBatch.written.resolve();
+    this.#nextBatch = emptyBatch();
+    this.#writeLoop = null;
   }
 
   /** Retries until it succeeds, or {@linkcode stopRetrying} is called. */
   async #writeBatch(lines: Uint8Array): Promise<boolean> {
     while (!this.#hasAbandoned) {
       try {
-        await this.#file.append(lines, this.#written);
+        await this.#file.append(lines, this.#durableState);
         this.#failure = null;
         return true;
       } catch (error) {
         this.#reportFailure((error as Error).message);
-        await pause(RETRY_MS, this.#retrying.signal);
-        this.#hasAbandoned = this.#retrying.signal.aborted;
+        await pause(RETRY_MS, this.#retryController.signal);
+        this.#hasAbandoned = this.#retryController.signal.aborted;
       }
     }
     return false;

@@ -15,23 +15,26 @@ import type { MemberId, Message } from "../../persistent/protocol/messages.ts";
 import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../../persistent/protocol/store_history.ts";
 import { isDamagedMarker, parseMarkerLine } from "./log_markers.ts";
 
-// Control characters including C1, the separators that some programs treat as line breaks, and the
-// backslash.
+// Matches control characters including C1, the separators that some programs treat as line breaks,
+// and the backslash.
 // deno-lint-ignore no-control-regex
-const SPECIAL = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\\]/;
-const ALL_SPECIAL = new RegExp(SPECIAL, "g");
+const NEEDS_ESCAPE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\\]/;
+const NEEDS_ESCAPE_GLOBAL = new RegExp(NEEDS_ESCAPE, "g");
 
 /** The bytes that are written without escaping, which covers nearly all messages. */
-const PLAIN = printableAscii("\\");
+const UNESCAPED_BYTES = printableAscii("\\");
 
-const SHORT: Readonly<Record<string, string>> = {
+const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
   "\t": "\\t",
   "\n": "\\n",
   "\r": "\\r",
 };
 
-const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`);
+const HEX_ESCAPES = Array.from(
+  { length: 256 },
+  (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`,
+);
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
@@ -41,7 +44,7 @@ export class MessageLineWriter {
   #at = NaN;
   #sender = "";
   /** The cached time and sender columns, which consecutive messages often share. */
-  readonly #middle = new LineBuffer();
+  readonly #cachedColumns = new LineBuffer();
   /** The second of `#at`, and its formatted text up to the milliseconds. */
   #second = NaN;
   #secondText = "";
@@ -53,14 +56,14 @@ export class MessageLineWriter {
   /** Writes a message's line and line break. */
   write({ seq, at, sender, payload }: Message): void {
     const lines = this.#lines;
-    if (at !== this.#at || sender !== this.#sender) this.#prepare(at, sender);
+    if (at !== this.#at || sender !== this.#sender) this.#cacheColumns(at, sender);
     lines.number(seq);
-    lines.append(this.#middle);
-    if (!lines.plain(payload, PLAIN)) lines.text(formatPayload(payload));
+    lines.append(this.#cachedColumns);
+    if (!lines.plain(payload, UNESCAPED_BYTES)) lines.text(formatPayload(payload));
     lines.text("\n");
   }
 
-  #prepare(at: number, sender: string): void {
+  #cacheColumns(at: number, sender: string): void {
     const ms = at % 1000;
     if (at - ms !== this.#second) {
       this.#secondText = `\t${new Date(at).toISOString().slice(0, -"000Z".length)}`;
@@ -68,13 +71,13 @@ export class MessageLineWriter {
     }
     this.#at = at;
     this.#sender = sender;
-    this.#middle.clear();
-    this.#middle.text(this.#secondText);
-    this.#middle.text(ms < 10 ? "00" : ms < 100 ? "0" : "");
-    this.#middle.number(ms);
-    this.#middle.text("Z\t");
-    this.#middle.text(sender);
-    this.#middle.text("\t");
+    this.#cachedColumns.clear();
+    this.#cachedColumns.text(this.#secondText);
+    this.#cachedColumns.text(ms < 10 ? "00" : ms < 100 ? "0" : "");
+    this.#cachedColumns.number(ms);
+    this.#cachedColumns.text("Z\t");
+    this.#cachedColumns.text(sender);
+    this.#cachedColumns.text("\t");
   }
 }
 
@@ -111,11 +114,15 @@ export function formatPayload(payload: Uint8Array): string {
 /** Reverses {@linkcode formatPayload}. */
 export function parsePayload(text: string): Uint8Array {
   if (!text.includes("\\")) return encoder.encode(text);
-  const long: Readonly<Record<string, string>> = { "\\": "\\", t: "\t", n: "\n", r: "\r" };
+  const unescaped: Readonly<Record<string, string>> = { "\\": "\\", t: "\t", n: "\n", r: "\r" };
   const bytes: number[] = [];
-  for (const [piece, hex, short] of text.matchAll(/\\(?:x([0-9a-f]{2})|([\\tnr]))|[^\\]+|\\/g)) {
+  for (
+    const [piece, hex, shortEscape] of text.matchAll(/\\(?:x([0-9a-f]{2})|([\\tnr]))|[^\\]+|\\/g)
+  ) {
     if (hex !== undefined) bytes.push(parseInt(hex, 16));
-    else for (const byte of encoder.encode(short && long[short] || piece)) bytes.push(byte);
+    else {for (const byte of encoder.encode(shortEscape && unescaped[shortEscape] || piece)) {
+        bytes.push(byte);
+      }}
   }
   return Uint8Array.from(bytes);
 }
@@ -130,7 +137,7 @@ export function decodeUtf8(bytes: Uint8Array): string | null {
 }
 
 function formatText(text: string): string {
-  return SPECIAL.test(text) ? text.replace(ALL_SPECIAL, escapeCharacter) : text;
+  return NEEDS_ESCAPE.test(text) ? text.replace(NEEDS_ESCAPE_GLOBAL, escapeCharacter) : text;
 }
 
 /**
@@ -140,10 +147,10 @@ function formatText(text: string): string {
 function formatInvalidUtf8(bytes: Uint8Array): string {
   const pieces: string[] = [];
   for (let at = 0; at < bytes.length;) {
-    const begin = at;
-    for (let size; (size = characterBytes(bytes, at)) > 0;) at += size;
-    if (at > begin) pieces.push(formatText(utf8.decode(bytes.subarray(begin, at))));
-    else pieces.push(HEX[bytes[at++]!]!);
+    const start = at;
+    for (let size; (size = utf8CharacterLength(bytes, at)) > 0;) at += size;
+    if (at > start) pieces.push(formatText(utf8.decode(bytes.subarray(start, at))));
+    else pieces.push(HEX_ESCAPES[bytes[at++]!]!);
   }
   return pieces.join("");
 }
@@ -151,7 +158,7 @@ function formatInvalidUtf8(bytes: Uint8Array): string {
 /**
  * Returns the length of the UTF-8 character at `at`, or 0 if it is invalid (RFC 3629, section 4).
  */
-function characterBytes(bytes: Uint8Array, at: number): number {
+function utf8CharacterLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0xff;
   if (first < 0x80) return 1;
   if (first < 0xc2 || first > 0xf4) return 0;
@@ -165,7 +172,8 @@ function characterBytes(bytes: Uint8Array, at: number): number {
 }
 
 function escapeCharacter(character: string): string {
-  return SHORT[character] ?? Array.from(encoder.encode(character), (byte) => HEX[byte]).join("");
+  return SHORT_ESCAPES[character] ??
+    Array.from(encoder.encode(character), (byte) => HEX_ESCAPES[byte]).join("");
 }
 
 export type LogBytes = Pick<Deno.FsFile, "read" | "seek">;
@@ -181,10 +189,10 @@ export interface LogTail {
 const CHUNK_BYTES = 64 * 1024;
 
 /** How much of a line to read: enough for the longest marker, which lists epochs. */
-const HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID + 17);
+const MAX_LINE_HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID + 17);
 
-/** The maximum length of a `store` marker. */
-const FIRST_LINE_BYTES = 400;
+/** The first line is a `store` marker. */
+const MAX_FIRST_LINE_BYTES = 400;
 
 /** The most that a machine crash can leave unwritten: all unacknowledged messages, escaped. */
 export const UNSAFE_BYTES = 5 * 1024 * 1024;
@@ -211,7 +219,7 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
   let at: number | undefined;
   let isMember = true;
   let epochs: readonly Epoch[] | undefined;
-  for await (const head of headsBackwards(file, length)) {
+  for await (const head of readLineHeadsBackwards(file, length)) {
     if (hasInnerCr(head)) throw new SyntaxError(LINE_ENDS);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
     if (digits !== undefined) {
@@ -249,9 +257,9 @@ function notALogError(): SyntaxError {
 async function endOfCompleteLines(file: LogBytes, size: number): Promise<number> {
   const from = Math.max(0, size - UNSAFE_BYTES);
   const bytes = await readRange(file, from, size);
-  const hole = bytes.indexOf(0);
-  const intact = hole < 0 ? bytes : bytes.subarray(0, hole);
-  const end = intact.lastIndexOf(NEWLINE) + 1;
+  const zeroIndex = bytes.indexOf(0);
+  const intactBytes = zeroIndex < 0 ? bytes : bytes.subarray(0, zeroIndex);
+  const end = intactBytes.lastIndexOf(NEWLINE) + 1;
   if (end > 0 || from === 0) return from + end;
   throw notALogError(); // The last line is too long.
 }
@@ -267,7 +275,7 @@ async function rejectJoinedLines(file: LogBytes, length: number, size: number): 
 
 /** Refuses to truncate anything that mpcomm can't have written. */
 async function rejectForeignTail(file: LogBytes, length: number, size: number) {
-  if (size - length > FIRST_LINE_BYTES) throw notALogError();
+  if (size - length > MAX_FIRST_LINE_BYTES) throw notALogError();
   const rest = await readRange(file, length, size);
   const text = new TextDecoder().decode(rest).replace(/\0+$/, "");
   const start = "# store ";
@@ -275,29 +283,29 @@ async function rejectForeignTail(file: LogBytes, length: number, size: number) {
 }
 
 /** Yields the start of each line before `end`, last line first. */
-async function* headsBackwards(file: LogBytes, end: number): AsyncGenerator<string> {
+async function* readLineHeadsBackwards(file: LogBytes, end: number): AsyncGenerator<string> {
   const decoder = new TextDecoder();
-  /** The bytes after the chunk, as far as the start of its last line may extend. */
-  let after = new Uint8Array(0);
+  /** The start of the previously read chunk, into which this chunk's last line may extend. */
+  let carryOver = new Uint8Array(0);
   for (let to = end; to > 0;) {
     const from = Math.max(0, to - CHUNK_BYTES);
     const chunk = await readRange(file, from, to);
-    const known = new Uint8Array(chunk.length + after.length);
-    known.set(chunk);
-    known.set(after, chunk.length);
+    const buffer = new Uint8Array(chunk.length + carryOver.length);
+    buffer.set(chunk);
+    buffer.set(carryOver, chunk.length);
     // A line starts after the previous line break, or at the start of the file.
     for (let at = chunk.length - 1; at >= (from === 0 ? -1 : 0); at--) {
       if (at >= 0) at = chunk.lastIndexOf(NEWLINE, at);
       if (at < 0 && from > 0) break;
-      if (from + at + 1 < end) yield decoder.decode(headAt(known, at + 1));
+      if (from + at + 1 < end) yield decoder.decode(lineHeadAt(buffer, at + 1));
     }
-    after = known.slice(0, HEAD_BYTES);
+    carryOver = buffer.slice(0, MAX_LINE_HEAD_BYTES);
     to = from;
   }
 }
 
-function headAt(known: Uint8Array, start: number): Uint8Array {
-  const head = known.subarray(start, start + HEAD_BYTES);
+function lineHeadAt(buffer: Uint8Array, start: number): Uint8Array {
+  const head = buffer.subarray(start, start + MAX_LINE_HEAD_BYTES);
   const end = head.indexOf(NEWLINE);
   return end < 0 ? head : head.subarray(0, end);
 }

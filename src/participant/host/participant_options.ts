@@ -50,7 +50,7 @@ export interface ParticipantHostOptions {
    * @default {10000}
    */
   readonly silentMs?: Millis;
-  /** Authenticates peers. By default all are admitted. */
+  /** Authenticates peers. By default every peer is accepted. */
   readonly authenticator?: Authenticator | undefined;
   readonly onEvent: (event: ParticipantEvent) => void;
 }

@@ -23,7 +23,7 @@ export class ParticipantRequests {
   readonly #selector: CoordinatorSelector;
   readonly #client: CoordinatorClient;
   #stream: RequestStream | null = null;
-  #stopping = new AbortController();
+  #cancelController = new AbortController();
 
   /** @param onWarning Called with the reason why a request hasn't been answered yet. */
   constructor(options: ParticipantHostOptions, onWarning: (reason: string) => void) {
@@ -39,7 +39,7 @@ export class ParticipantRequests {
 
   /** Aborted by the next `cancel`. */
   get signal(): AbortSignal {
-    return this.#stopping.signal;
+    return this.#cancelController.signal;
   }
 
   /**
@@ -99,8 +99,8 @@ export class ParticipantRequests {
 
   /** Abandons all pending requests. */
   cancel(): void {
-    this.#stopping.abort(new Error("given up"));
-    this.#stopping = new AbortController();
+    this.#cancelController.abort(new Error("cancelled"));
+    this.#cancelController = new AbortController();
     void this.closeStream();
   }
 

@@ -24,27 +24,27 @@ import {
 const encoder = new TextEncoder();
 
 /**
- * All methods throw errors with a one-line message that names the file, and then leave the queue
- * unchanged.
+ * On failure, each method leaves the queue unchanged and throws a one-line error that names the
+ * file.
  */
 export class QueueFile {
   readonly path: string;
-  readonly #log: string;
+  readonly #logPath: string;
   readonly #id: MemberId;
   readonly #queue = new MessageQueue();
   /** The file offset of the status byte of each message in `#queue`. */
   #offsets: number[] = [];
   /** Open and locked while messages are queued. */
   #file: Deno.FsFile | null = null;
-  #length = 0;
+  #lengthBytes = 0;
   #isLoaded = false;
   /** The latest change. Changes are serialized through this promise. */
-  #changing: Promise<unknown> = Promise.resolve();
+  #lastChange: Promise<unknown> = Promise.resolve();
 
   /** Creates the queue that belongs to a log. It is empty until it is loaded. */
   constructor(log: string, id: MemberId) {
     this.path = `${log}.queue`;
-    this.#log = log;
+    this.#logPath = log;
     this.#id = id;
   }
 
@@ -74,7 +74,7 @@ export class QueueFile {
   /** Appends a message. Returns the reason if the queue is full, otherwise null. */
   async add(request: string, payload: Uint8Array): Promise<string | null> {
     await this.load();
-    return await this.#change(async () => {
+    return await this.#applyChange(async () => {
       const refusal = this.#queue.refusal(payload);
       if (refusal !== null) return refusal;
       const message = { request, payload, isTried: false };
@@ -87,16 +87,16 @@ export class QueueFile {
 
   /** Records that the first message is about to be sent. */
   markTried(): Promise<void> {
-    return this.#change(async () => {
-      await this.#mark(STATUS_BYTES.tried);
+    return this.#applyChange(async () => {
+      await this.#writeStatus(STATUS_BYTES.tried);
       this.#queue.markTried();
     });
   }
 
   /** Removes the first message, which the coordinator has stored. */
   removeFirst(): Promise<void> {
-    return this.#change(async () => {
-      if (this.messages.length > 1) await this.#mark(STATUS_BYTES.done);
+    return this.#applyChange(async () => {
+      if (this.messages.length > 1) await this.#writeStatus(STATUS_BYTES.done);
       else await this.#remove();
       this.#queue.removeFirst();
       this.#offsets.shift();
@@ -104,7 +104,7 @@ export class QueueFile {
   }
 
   async close(): Promise<void> {
-    await this.#changing;
+    await this.#lastChange;
     this.#release();
   }
 
@@ -112,12 +112,12 @@ export class QueueFile {
     return `${this.path}.new`;
   }
 
-  #change<T>(action: () => Promise<T>): Promise<T> {
-    const changed = this.#changing.then(action).catch((error) => {
+  #applyChange<T>(action: () => Promise<T>): Promise<T> {
+    const result = this.#lastChange.then(action).catch((error) => {
       throw new Error(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
     });
-    this.#changing = changed.catch(() => {}); // The caller gets the error.
-    return changed;
+    this.#lastChange = result.catch(() => {}); // The caller gets the error.
+    return result;
   }
 
   async #read(): Promise<number> {
@@ -141,7 +141,7 @@ export class QueueFile {
     }
     for (const { message } of waiting) this.#queue.add(message);
     this.#offsets = waiting.map(({ offset }) => offset);
-    this.#length = length;
+    this.#lengthBytes = length;
     return size - length;
   }
 
@@ -149,31 +149,31 @@ export class QueueFile {
   async #isIntact(): Promise<boolean> {
     if (this.#file === null) return false;
     const info = await this.#file.stat();
-    return info.size === this.#length && isAtPath(info, this.path);
+    return info.size === this.#lengthBytes && isAtPath(info, this.path);
   }
 
   async #append(message: QueuedMessage): Promise<void> {
     const line = encoder.encode(formatQueueLine(message));
     try {
-      await writeAt(this.#file!, this.#length, line);
+      await writeAt(this.#file!, this.#lengthBytes, line);
     } catch (error) {
-      await this.#file!.truncate(this.#length).catch(() => {}); // If this fails, the file is rewritten next time.
+      await this.#file!.truncate(this.#lengthBytes).catch(() => {}); // If this fails, the file is rewritten next time.
       throw error;
     }
-    this.#offsets.push(this.#length);
-    this.#length += line.length;
+    this.#offsets.push(this.#lengthBytes);
+    this.#lengthBytes += line.length;
   }
 
-  async #mark(mark: string): Promise<void> {
+  async #writeStatus(status: string): Promise<void> {
     if (!await this.#isIntact()) await this.#rewrite(this.messages);
-    await writeAt(this.#file!, this.#offsets[0]!, encoder.encode(mark));
+    await writeAt(this.#file!, this.#offsets[0]!, encoder.encode(status));
   }
 
   /** Atomically replaces the file with one that holds these messages. */
   async #rewrite(messages: readonly QueuedMessage[]): Promise<void> {
     const lines = [formatQueueHeader(this.#id), ...messages.map(formatQueueLine)];
     // Use the log's permissions, since the queue holds the same kind of data.
-    const mode = ((await Deno.stat(this.#log).catch(() => null))?.mode ?? 0o600) & 0o777;
+    const mode = ((await Deno.stat(this.#logPath).catch(() => null))?.mode ?? 0o600) & 0o777;
     const file = await Deno.open(this.#tempPath, {
       write: true,
       create: true,
@@ -188,16 +188,19 @@ export class QueueFile {
     } catch (error) {
       // The file may already have been renamed. Truncate it, so that a refused message isn't sent
       // after a restart.
-      const kept = lines.slice(0, 1 + this.messages.length).join("");
-      await file.truncate(encoder.encode(kept).length).catch(() => {});
+      const previousContents = lines.slice(0, 1 + this.messages.length).join("");
+      await file.truncate(encoder.encode(previousContents).length).catch(() => {});
       file.close();
       await Deno.remove(this.#tempPath).catch(() => {}); // If this fails, the next start removes it.
       throw error;
     }
     this.#release();
     this.#file = file;
-    this.#length = 0;
-    this.#offsets = lines.map((line) => this.#length += encoder.encode(line).length).slice(0, -1);
+    this.#lengthBytes = 0;
+    this.#offsets = lines.map((line) => this.#lengthBytes += encoder.encode(line).length).slice(
+      0,
+      -1,
+    );
   }
 
   async #remove(): Promise<void> {

@@ -16,13 +16,12 @@ import { MAX_TEXT_BYTES, type MemberId } from "../../persistent/protocol/message
 import type { QueuedMessage } from "../../persistent/protocol/participant_queue.ts";
 import { formatPayload, parsePayload } from "./participant_log_line.ts";
 
-const FORMAT = 1;
+const QUEUE_FORMAT = 1;
 const NEWLINE = 10;
 
 /** The status byte at the start of a line. */
 export const STATUS_BYTES = { waiting: "-", tried: "?", done: "+" } as const;
 
-/** How many bytes to read to check the header. */
 export const HEADER_BYTES = 400;
 
 export interface QueueContent {
@@ -36,7 +35,7 @@ const decoder = new TextDecoder();
 
 /** Formats the first line, including the line break. */
 export function formatQueueHeader(id: MemberId): string {
-  return `# mpcomm queue ${FORMAT} for ${id}\n`;
+  return `# mpcomm queue ${QUEUE_FORMAT} for ${id}\n`;
 }
 
 /** Formats a message, including the line break. */
@@ -52,7 +51,7 @@ export function formatQueueLine({ request, payload, isTried }: QueuedMessage): s
 export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
   if (head.length === 0) return;
   const [, format, rest = ""] = /^# mpcomm queue (\d+) (.*)\r?\n/.exec(decoder.decode(head)) ?? [];
-  if (format !== undefined && Number(format) > FORMAT) {
+  if (format !== undefined && Number(format) > QUEUE_FORMAT) {
     throw new SyntaxError(
       `it is a queue of format ${format}, which needs a later version of mpcomm`,
     );
@@ -72,21 +71,22 @@ export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
 export function parseQueue(bytes: Uint8Array): QueueContent {
   const waiting: QueueContent["waiting"][number][] = [];
   let offset = bytes.indexOf(NEWLINE) + 1;
-  for (let number = 2;; number++) {
+  for (let lineNumber = 2;; lineNumber++) {
     const end = bytes.indexOf(NEWLINE, offset) + 1;
     const line = bytes.subarray(offset, end);
     // A machine crash may leave zeros in place of unsynced data, which can only be the last line.
     if (end === 0 || end === bytes.length && line.includes(0)) return { waiting, length: offset };
     const text = decoder.decode(line);
     if (text.trim() !== "") {
-      const [, mark, request, escaped] = /^([-?+])\t([!-~]{1,64})\t([^\0\r\n]*)\r?\n$/.exec(text) ??
-        [];
+      const [, status, request, escaped] =
+        /^([-?+])\t([!-~]{1,64})\t([^\0\r\n]*)\r?\n$/.exec(text) ??
+          [];
       const payload = parsePayload(escaped ?? "");
       if (request === undefined || payload.length > MAX_TEXT_BYTES) {
-        throw new SyntaxError(`line ${number} is damaged: fix or delete that line`);
+        throw new SyntaxError(`line ${lineNumber} is damaged: fix or delete that line`);
       }
-      const message = { request, payload, isTried: mark === STATUS_BYTES.tried };
-      if (mark !== STATUS_BYTES.done) waiting.push({ message, offset });
+      const message = { request, payload, isTried: status === STATUS_BYTES.tried };
+      if (status !== STATUS_BYTES.done) waiting.push({ message, offset });
     }
     offset = end;
   }

@@ -24,8 +24,8 @@ export interface QueueOwner {
 export class QueueSender {
   readonly #queue: QueueFile;
   readonly #owner: QueueOwner;
-  #sending: Promise<string | null> | null = null;
-  #retry: ReturnType<typeof setTimeout> | undefined;
+  #flushInProgress: Promise<string | null> | null = null;
+  #retryTimer: ReturnType<typeof setTimeout> | undefined;
   #isStopped = false;
   #hasWarned = false;
 
@@ -39,16 +39,16 @@ export class QueueSender {
    * remain, otherwise null.
    */
   flush(): Promise<string | null> {
-    clearTimeout(this.#retry);
+    clearTimeout(this.#retryTimer);
     this.#isStopped = false;
-    return this.#sending ??= this.#run().finally(() => this.#sending = null);
+    return this.#flushInProgress ??= this.#run().finally(() => this.#flushInProgress = null);
   }
 
   /** Starts no more messages until the next `flush`. Resolves when none is in flight. */
   async stop(): Promise<void> {
-    clearTimeout(this.#retry);
+    clearTimeout(this.#retryTimer);
     this.#isStopped = true;
-    await this.#sending;
+    await this.#flushInProgress;
   }
 
   async #run(): Promise<string | null> {
@@ -59,7 +59,7 @@ export class QueueSender {
       const warning = `${summary}: ${reason}; trying again`;
       if (!this.#hasWarned) this.#owner.onEvent({ type: "warning", reason: warning });
       this.#hasWarned = true;
-      this.#retry = setTimeout(() => void this.flush(), RETRY_MS);
+      this.#retryTimer = setTimeout(() => void this.flush(), RETRY_MS);
     }
     return `${summary}: ${reason}`;
   }
@@ -85,6 +85,6 @@ export class QueueSender {
   }
 
   get #stopReason(): string | null {
-    return this.#isStopped ? "given up" : this.#owner.refusal();
+    return this.#isStopped ? "cancelled" : this.#owner.refusal();
   }
 }

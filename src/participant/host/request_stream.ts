@@ -28,11 +28,11 @@ import type { MemberId, Reply, Request } from "../../persistent/protocol/message
 import { ReconnectBackoff } from "../../persistent/protocol/reconnect_backoff.ts";
 import { decodeCoordinatorReply } from "../../persistent/wire/persistent_messages.ts";
 
-/** The maximum number of pending requests. A larger window hides more latency. */
-const WINDOW_REQUESTS = 1024;
+/** The size of the send window. A larger window hides more latency. */
+const MAX_PENDING_REQUESTS = 1024;
 
-/** The maximum payload size of all pending requests. */
-const WINDOW_BYTES = 4 * 1024 * 1024;
+/** Counts payloads only. */
+const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 
 /**
  * An idle connection is closed after this time, because a NAT that has dropped its mapping would
@@ -88,17 +88,17 @@ export class RequestStream {
   readonly #selector: CoordinatorSelector;
   readonly #options: RequestStreamOptions;
   readonly #timeoutMs: number;
-  readonly #closing = new AbortController();
+  readonly #closeController = new AbortController();
   /** Oldest first. */
-  #waiting: PendingRequest[] = [];
+  #pending: PendingRequest[] = [];
   #isSendScheduled = false;
-  #waitingBytes = 0;
-  #capacity: PromiseWithResolvers<void> | null = null;
+  #pendingBytes = 0;
+  #capacityAvailable: PromiseWithResolvers<void> | null = null;
   #channel: Channel | null = null;
-  #running: Promise<void> | null = null;
+  #runLoop: Promise<void> | null = null;
   #failure: Error | null = null;
   /** When the last reply arrived, or when the wait for one started. */
-  #progressAt = 0;
+  #lastProgressAt = 0;
 
   /**
    * Creates a stream to one coordinator or to any of several. It connects when there is a request
@@ -113,9 +113,8 @@ export class RequestStream {
     this.#timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS;
   }
 
-  /** The number of pending requests. */
   get waiting(): number {
-    return this.#waiting.length;
+    return this.#pending.length;
   }
 
   /**
@@ -124,8 +123,8 @@ export class RequestStream {
    */
   async waitForCapacity(): Promise<void> {
     while (this.#isFull && this.#failure === null) {
-      this.#capacity ??= Promise.withResolvers();
-      await this.#capacity.promise;
+      this.#capacityAvailable ??= Promise.withResolvers();
+      await this.#capacityAvailable.promise;
     }
   }
 
@@ -139,13 +138,13 @@ export class RequestStream {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const bytes = request.type === "msend" ? request.payload.length : 0;
     const answer = Promise.withResolvers<Reply>();
-    if (this.#waiting.length === 0) this.#progressAt = performance.now();
-    this.#waiting.push({ request, bytes, answer });
-    this.#waitingBytes += bytes;
+    if (this.#pending.length === 0) this.#lastProgressAt = performance.now();
+    this.#pending.push({ request, bytes, answer });
+    this.#pendingBytes += bytes;
     // Coalesce the requests of one event loop iteration into one write.
     if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
     this.#isSendScheduled = true;
-    this.#running ??= this.#run();
+    this.#runLoop ??= this.#run();
     return answer.promise;
   }
 
@@ -162,48 +161,50 @@ export class RequestStream {
   /** Closes the stream and abandons the pending requests. */
   async close(): Promise<void> {
     this.#fail(new Error("The connection to the coordinator was closed here"));
-    await this.#running;
+    await this.#runLoop;
   }
 
   get #isFull(): boolean {
-    return this.#waiting.length >= WINDOW_REQUESTS || this.#waitingBytes >= WINDOW_BYTES;
+    return this.#pending.length >= MAX_PENDING_REQUESTS ||
+      this.#pendingBytes >= MAX_PENDING_BYTES;
   }
 
   /** Keeps a connection open, and reconnects as long as requests are pending. */
   async #run(): Promise<void> {
     const backoff = new ReconnectBackoff();
     const failures = new AttemptErrors(this.#selector);
-    using stall = new CoordinatorClient(this.#selector, this.#options.authenticator).diagnose({
-      timeoutMs: this.#timeoutMs,
-      waitingSince: () => this.#waiting.length === 0 ? null : this.#progressAt,
-      onCause: this.#options.onCause,
-    });
+    using stallDiagnosis = new CoordinatorClient(this.#selector, this.#options.authenticator)
+      .diagnose({
+        timeoutMs: this.#timeoutMs,
+        waitingSince: () => this.#pending.length === 0 ? null : this.#lastProgressAt,
+        onCause: this.#options.onCause,
+      });
     let warnedAt = -1;
-    let failed = 0;
+    let failedAttempts = 0;
     for (;;) {
       const address = this.#selector.candidates[0]!;
       const error = await this.#runConnection(address, () => {
         this.#selector.markSucceeded(address);
         backoff.reset();
         failures.clear();
-        failed = 0;
+        failedAttempts = 0;
       }).catch((error: Error) => error);
-      if (this.#failure !== null || this.#waiting.length === 0) break;
+      if (this.#failure !== null || this.#pending.length === 0) break;
       if (error === null) continue;
       this.#selector.markFailed(address);
       failures.add(address, error);
-      const isRoundOver = ++failed % this.#selector.addresses.length === 0;
+      const isRoundOver = ++failedAttempts % this.#selector.addresses.length === 0;
       const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
-      if (failures.isPermanent || retryAt - this.#progressAt > this.#timeoutMs) {
-        this.#fail(stall.explain(failures.error));
+      if (failures.isPermanent || retryAt - this.#lastProgressAt > this.#timeoutMs) {
+        this.#fail(stallDiagnosis.explain(failures.error));
         break;
       }
       if (!isRoundOver) continue;
-      if (warnedAt !== this.#progressAt) this.#options.onWarning?.(failures.error.message);
-      warnedAt = this.#progressAt;
-      await pause(retryAt - performance.now(), this.#closing.signal);
+      if (warnedAt !== this.#lastProgressAt) this.#options.onWarning?.(failures.error.message);
+      warnedAt = this.#lastProgressAt;
+      await pause(retryAt - performance.now(), this.#closeController.signal);
     }
-    this.#running = null;
+    this.#runLoop = null;
   }
 
   /**
@@ -211,7 +212,7 @@ export class RequestStream {
    * the error, or null if this side closed it deliberately.
    */
   async #runConnection(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
-    const { signal } = this.#closing;
+    const { signal } = this.#closeController;
     const attemptTimeoutMs = this.#selector.attemptTimeoutMs(this.#timeoutMs);
     using connection = await connectTcp("coordinator", address, {
       signal,
@@ -231,12 +232,14 @@ export class RequestStream {
     };
     const watchdog = setInterval(() => {
       exceededMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
-      const isIdle = this.#waiting.length === 0 &&
-        performance.now() - this.#progressAt >= IDLE_TIMEOUT_MS;
+      const isIdle = this.#pending.length === 0 &&
+        performance.now() - this.#lastProgressAt >= IDLE_TIMEOUT_MS;
       if (isIdle) this.reconnect();
       else if (exceededMs !== null) connection.close();
       else if (this.#exceededTimeout(openedAt, ADDRESS_CHECK_MS) !== null) {
-        void isOutdated(connection, address).then((isOld) => isOld && connection.close());
+        void isOutdated(connection, address).then((hasAddressChanged) =>
+          hasAddressChanged && connection.close()
+        );
       }
     }, Math.min(IDLE_TIMEOUT_MS, Math.max(1, Math.min(this.#timeoutMs, attemptTimeoutMs) / 8)));
     try {
@@ -249,11 +252,11 @@ export class RequestStream {
         for (const body of splitFrames(frames)) {
           const message = connection.decode(body);
           if (message === undefined) break;
-          if (this.#answer(channel, message, address)) isAnswered = true;
+          if (this.#handleReply(channel, message, address)) isAnswered = true;
         }
         if (!this.#isSendScheduled) this.#sendPending();
         if (!isAnswered) continue;
-        this.#progressAt = performance.now();
+        this.#lastProgressAt = performance.now();
         if (isFirst) onFirstAnswer();
         isFirst = false;
       }
@@ -262,8 +265,10 @@ export class RequestStream {
       this.#channel = null;
       clearInterval(watchdog);
     }
-    const why = exceededMs === null ? connection.closeReason : `no answer within ${exceededMs} ms`;
-    return new NoAnswer(address, why ?? "no answer");
+    const reason = exceededMs === null
+      ? connection.closeReason
+      : `no answer within ${exceededMs} ms`;
+    return new NoAnswer(address, reason ?? "no answer");
   }
 
   #sendPending(): void {
@@ -271,8 +276,8 @@ export class RequestStream {
     const channel = this.#channel;
     if (channel === null) return;
     const requests: Request[] = [];
-    while (channel.sent < this.#waiting.length && !channel.isAwaitingToken) {
-      const { request } = this.#waiting[channel.sent++]!;
+    while (channel.sent < this.#pending.length && !channel.isAwaitingToken) {
+      const { request } = this.#pending[channel.sent++]!;
       const fence = channel.fences.getOrInsertComputed(request.id, newFence);
       requests.push(fence.stamp(request));
       channel.isAwaitingToken = !fence.isEstablished;
@@ -285,44 +290,44 @@ export class RequestStream {
    * request is pending.
    */
   #exceededTimeout(openedAt: number, attemptTimeoutMs: number): number | null {
-    if (this.#waiting.length === 0) return null;
+    if (this.#pending.length === 0) return null;
     const now = performance.now();
-    if (now - Math.max(openedAt, this.#progressAt) >= attemptTimeoutMs) return attemptTimeoutMs;
-    return now - this.#progressAt >= this.#timeoutMs ? this.#timeoutMs : null;
+    if (now - Math.max(openedAt, this.#lastProgressAt) >= attemptTimeoutMs) return attemptTimeoutMs;
+    return now - this.#lastProgressAt >= this.#timeoutMs ? this.#timeoutMs : null;
   }
 
   /**
    * Processes a reply, and returns whether it completed a request.
    *
-   * @throws {Misunderstanding} If it isn't the expected reply.
+   * @throws {ProtocolMismatch} if it isn't the expected reply.
    */
-  #answer(channel: Channel, message: unknown, address: Address): boolean {
+  #handleReply(channel: Channel, message: unknown, address: Address): boolean {
     try {
       const reply = decodeCoordinatorReply(message);
       if (channel.outdated > 0) {
         channel.outdated--;
         return false;
       }
-      const first = this.#waiting[0];
-      if (reply.type === "status" || first === undefined || channel.sent === 0) {
+      const oldest = this.#pending[0];
+      if (reply.type === "status" || oldest === undefined || channel.sent === 0) {
         throw new Error("it sent an answer without a request");
       }
       // The error for an unparsable request has no ID. It belongs to the oldest request, which is
       // the last one that the coordinator read.
       const isUnparsed = reply.type === "error" && reply.request === "";
-      const { request } = first.request;
+      const { request } = oldest.request;
       if (reply.request !== request && !isUnparsed) throw new Error("its answers are out of order");
       channel.sent--;
-      const mustRetry = channel.fences.get(first.request.id)!.mustRetry(reply);
+      const mustRetry = channel.fences.get(oldest.request.id)!.mustRetry(reply);
       if (mustRetry) {
         channel.outdated = channel.sent;
         channel.sent = 0;
       }
       if (channel.sent === 0) channel.isAwaitingToken = false;
       if (mustRetry) return false;
-      this.#waiting.shift();
-      this.#waitingBytes -= first.bytes;
-      first.answer.resolve(isUnparsed ? { ...reply, request } : reply);
+      this.#pending.shift();
+      this.#pendingBytes -= oldest.bytes;
+      oldest.answer.resolve(isUnparsed ? { ...reply, request } : reply);
       if (!this.#isFull) this.#signalCapacity();
       return true;
     } catch (error) {
@@ -333,18 +338,18 @@ export class RequestStream {
   #fail(failure: Error): void {
     if (this.#failure !== null) return;
     this.#failure = failure;
-    this.#closing.abort(failure);
-    for (const { answer } of this.#waiting) {
+    this.#closeController.abort(failure);
+    for (const { answer } of this.#pending) {
       answer.promise.catch(() => {}); // The sender may never await it.
       answer.reject(failure);
     }
-    this.#waiting = [];
+    this.#pending = [];
     this.#signalCapacity();
   }
 
   #signalCapacity(): void {
-    this.#capacity?.resolve();
-    this.#capacity = null;
+    this.#capacityAvailable?.resolve();
+    this.#capacityAvailable = null;
   }
 }
 

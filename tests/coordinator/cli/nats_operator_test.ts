@@ -126,7 +126,7 @@ withGroup("the bucket may be saved after the stream", {}, async (scene) => {
   assert.deepEqual(group.texts("ben"), ["one", "two"]);
 });
 
-withGroup("a participant is told why its requests get no answer", {}, async (scene) => {
+withGroup("a participant reports why its requests get no answer", {}, async (scene) => {
   const { ada, ben, streams } = scene;
   await streams.update("mpcomm", { max_msg_size: 100 });
   const sent = ask(ada, "msend two");

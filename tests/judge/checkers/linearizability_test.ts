@@ -157,7 +157,7 @@ const SENTENCES: Readonly<Record<StoreBug, RegExp>> = {
   "forgets-at-crash":
     /^c\d (read|found nothing at|swapped) .*, but c\d had (written|deleted|swapped)/,
   "loses-an-update":
-    /^c\d read hits = \d+ .*, but (what had been added by \S+ came to at least \d+|c\d had)/,
+    /^c\d read hits = \d+ .*, but (the additions completed by \S+ sum to at least \d+|c\d had)/,
   "applies-twice":
     /^c\d read hits = \d+ .*, but it can't have been more than \d+|nobody (wrote|deleted)/,
 };

@@ -69,7 +69,7 @@ ioTest("an unreadable line may explain anything, so the verdict is inconclusive"
   );
   const cut = await judge([`${ONE}${TWO}${STALE}{"client":"c3","op":"put","ke`]);
   assert.deepEqual([cut.code, cut.stderr], [1, ""]);
-  assert.match(cut.stdout, /\nInconclusive: 1 file broke off in the middle of a line, /);
+  assert.match(cut.stdout, /\nInconclusive: 1 file ended in the middle of a line, /);
   const harmless = await judge([`${ONE}${STALE}{"client":"c3","op":"put","ke`]);
   assert.equal(harmless.code, 0, "what wasn't answered contradicts nothing");
   const empty = await judge([""]);

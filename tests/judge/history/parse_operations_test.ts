@@ -84,7 +84,7 @@ Deno.test("unreadable lines are reported with file and line", async () => {
     [`# ${PUT}`, "JSON has no comments: remove the line, or what is before the operation"],
     ["{}", '"op" is missing'],
     [PUT.replace("put", "write"), '"op" is "write", not one of get, put, delete, cas, add'],
-    [PUT.replace('"c1"', "[1]"), '"client" is a list, neither a text nor a number'],
+    [PUT.replace('"c1"', "[1]"), '"client" is a list, neither a string nor a number'],
     [PUT.replace('"value":1,', ""), '"value" is missing: write null if there was no value'],
     [GET.replace('"value":1,', ""), '"value" is missing: write null if there was no value'],
     [PUT.replace('"start":1', '"start":"12:01"'), '"start" is "12:01", not a number'],
@@ -93,11 +93,11 @@ Deno.test("unreadable lines are reported with file and line", async () => {
     [PUT.replace('put"', 'cas","old":2'), '"result" is missing'],
     [
       PUT.replace('"value":1', '"value":12345678901234567890'),
-      '"value" is 12345678901234567000, a number beyond 2^53 or nested too deeply: write it as a text',
+      '"value" is 12345678901234567000, a number beyond 2^53 or nested too deeply: write it as a string',
     ],
     [
       PUT.replace('put","key":"x","value":1', 'add","key":"x","value":0.5'),
-      '"value" is 0.5, not a whole number up to 2147483648',
+      '"value" is 0.5, not an integer up to 2147483648',
     ],
   ];
   for (const [line, reason] of cases) {

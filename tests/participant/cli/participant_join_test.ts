@@ -111,7 +111,10 @@ ioTest(
     };
     assert.deepEqual(await away("ida", () => {}), []);
     const [fresh, ...more] = await away("noa", (log) => Deno.removeSync(log));
-    assert.match(String(fresh), /noa\.log is new: what noa got before, up to message 1, is in/);
+    assert.match(
+      String(fresh),
+      /noa\.log is new: the messages that noa received up to number 1 are in/,
+    );
     assert.deepEqual(more, []);
     // It has received messages 2 and 3, but its log is an earlier copy.
     const old = (log: string) => {

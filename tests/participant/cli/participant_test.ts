@@ -204,7 +204,7 @@ ioTest("lines of stdin are refused for a member that isn't online", async () => 
   assert.deepEqual([stored, stderr.includes("stdin is one message")], [0, true]);
   const long = await send(`hello\n${"é".repeat(600_000)}\n`);
   assert.equal(long.code, 1);
-  assert.match(long.stderr, /line 2: a message has at most 1047552 bytes \(1 message stored/);
+  assert.match(long.stderr, /line 2: a message must not exceed 1047552 bytes \(1 message stored/);
 });
 
 ioTest("the longest message arrives, and a longer one is refused", async () => {
@@ -216,7 +216,7 @@ ioTest("the longest message arrives, and a longer one is refused", async () => {
   assert.deepEqual(await ask(a!, `msend ${long}x`), {
     event: "error",
     command: "msend",
-    reason: "a message has at most 1047552 bytes",
+    reason: "a message must not exceed 1047552 bytes",
   });
   assert.deepEqual(group.texts("a"), [long]);
 });

@@ -286,7 +286,7 @@ ioTest(
 );
 
 for (const acceptsMove of [true, undefined]) {
-  const what = acceptsMove ? "tells a coordinator" : "doesn't tell a released coordinator";
+  const what = acceptsMove ? "notifies a coordinator" : "doesn't notify a released coordinator";
   ioTest(`an unconnected participant ${what} that knows it at a foreign address`, async () => {
     const askedTwice = Promise.withResolvers<void>();
     let asked = 0;

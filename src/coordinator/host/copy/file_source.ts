@@ -10,7 +10,7 @@ import { LOAD_BYTES } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Message } from "../../../persistent/protocol/messages.ts";
 import type { Loss } from "../../../persistent/protocol/store_history.ts";
 import { hasChecksum, verifyChecksum } from "../sqlite/sqlite_backup.ts";
-import { IN_USE, storeError, transientError } from "../sqlite/sqlite_errors.ts";
+import { IN_USE, storeError, StoreInUseError, transientError } from "../sqlite/sqlite_errors.ts";
 import { lockWal } from "../sqlite/sqlite_open.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import { lossSince, readMarker } from "../sqlite/store_marker.ts";
@@ -36,24 +36,24 @@ export class FileSource implements Disposable {
   readonly #path: string;
   readonly #reader: SqliteReader;
   readonly #resources: DisposableStack;
-  /** If false, the file isn't in use and is read in one transaction. */
+  /** Whether the reader sees concurrent writes. If not, the file is read in one transaction. */
   readonly #seesChanges: boolean;
-  readonly #modified: string;
+  readonly #versionAtOpen: string;
   #isVerified: boolean;
 
   /**
    * Opens the store at `path`.
    *
-   * @param mayRun Whether its coordinator may be running. If not, none can start until this source
-   * is closed.
+   * @param mayBeInUse Whether its coordinator may be running. If false, no coordinator can start
+   * until this source is closed.
    * @throws {Error} with a one-line message that names the file.
    */
-  static open(path: string, mayRun: boolean): FileSource {
+  static open(path: string, mayBeInUse: boolean): FileSource {
     try {
-      return new FileSource(path, mayRun);
+      return new FileSource(path, mayBeInUse);
     } catch (error) {
-      const described = storeError(error, path);
-      if (!mayRun || !described.message.endsWith(IN_USE)) throw described;
+      const storeFailure = storeError(error, path);
+      if (!mayBeInUse || !(storeFailure instanceof StoreInUseError)) throw storeFailure;
       throw transientError(
         path,
         `${IN_USE}, and lets nobody read it; a coordinator of an earlier version must be stopped first`,
@@ -61,17 +61,17 @@ export class FileSource implements Disposable {
     }
   }
 
-  private constructor(path: string, mayRun: boolean) {
+  private constructor(path: string, mayBeInUse: boolean) {
     using resources = new DisposableStack();
     const reader = this.#reader = resources.use(SqliteReader.open(path));
-    if (!mayRun) resources.use(lockWal(path));
+    if (!mayBeInUse) resources.use(lockWal(path));
     const { lastSeq, isBackup } = reader;
     const marker = readMarker(path);
-    const asBackup = isBackup ? { after: lastSeq, upTo: lastSeq } : null;
-    this.loss = (marker && lossSince(marker, reader)) ?? asBackup;
+    const backupLoss = isBackup ? { after: lastSeq, upTo: lastSeq } : null;
+    this.loss = (marker && lossSince(marker, reader)) ?? backupLoss;
     this.#path = path;
     this.#seesChanges = reader.seesChanges;
-    this.#modified = fileVersion(path);
+    this.#versionAtOpen = fileVersion(path);
     this.#isVerified = !hasChecksum(reader.db);
     this.#endTransaction();
     this.#resources = resources.move();
@@ -89,8 +89,8 @@ export class FileSource implements Disposable {
     const snapshot = await this.#copyMessages(sink);
     await this.#copyAnswers(sink, snapshot);
     if (this.#reader.store !== store) throw this.#replacedError();
-    // A reader without write permission takes no locks.
-    if (!this.#seesChanges && fileVersion(this.#path) !== this.#modified) {
+    // A reader without write permission takes no locks, so the file may have changed.
+    if (!this.#seesChanges && fileVersion(this.#path) !== this.#versionAtOpen) {
       throw this.#replacedError();
     }
     return snapshot.state;
@@ -115,7 +115,7 @@ export class FileSource implements Disposable {
       }
       if (messages.length === 0) break; // The remaining messages were lost.
       after = messages.at(-1)!.seq;
-      await this.#betweenChunks();
+      await this.#yieldBetweenChunks();
       await sink.addMessages(messages);
     }
     return snapshot;
@@ -125,9 +125,9 @@ export class FileSource implements Disposable {
   async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Snapshot): Promise<void> {
     for (let after = 0;;) {
       const answers = this.#reader.answers(after).take(CHUNK_ITEMS).toArray()
-        // A coordinator that starts without any answers counts them from 1 again.
+        // A coordinator that starts without stored answers numbers new ones from 1 again.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
-      await this.#betweenChunks();
+      await this.#yieldBetweenChunks();
       if (answers.length === 0) return;
       const { n, at } = answers.at(-1)!;
       after = n;
@@ -147,7 +147,7 @@ export class FileSource implements Disposable {
     return first === undefined ? this.#reader.lastSeq : first.seq - 1;
   }
 
-  async #betweenChunks(): Promise<void> {
+  async #yieldBetweenChunks(): Promise<void> {
     this.#endTransaction();
     await setImmediate(); // Let signal handlers run.
   }

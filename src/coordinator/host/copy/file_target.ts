@@ -2,9 +2,9 @@
  * Writes a copy of a store to a file, either as a backup or as a store for a coordinator.
  *
  * The copy is written to a temporary file next to the destination, and renamed once it is complete
- * and on disk. Until then its header has no format number, so nothing opens it. It needs no
- * journal. It is synced in small steps, since one large sync would delay those of a coordinator on
- * the same disk.
+ * and on disk. Until then its header has no format number, so nothing can open it and it needs no
+ * journal. It is synced in small steps, since one large sync would delay the syncs of a coordinator
+ * on the same disk.
  */
 
 import { realpathSync, rmSync, statSync } from "node:fs";
@@ -36,11 +36,10 @@ import {
 } from "./store_copy.ts";
 
 /** The bytes written between two syncs, and the overhead counted for each message or answer. */
-const STEP_BYTES = 1024 * 1024;
-const ITEM_BYTES = 64;
+const SYNC_INTERVAL_BYTES = 1024 * 1024;
+const ITEM_OVERHEAD_BYTES = 64;
 
-/** Messages and answers are buffered until there are this many of either. */
-const ROW_ITEMS = 1024;
+const MAX_BUFFERED_ITEMS = 1024;
 
 export interface FileTargetOptions extends CopyOptions {
   /**
@@ -78,7 +77,7 @@ export async function writeStoreFile(
   return copy;
 }
 
-/** The temporary file of a copy. Disposing of it removes it, unless it has been renamed. */
+/** The temporary file of a copy. Disposal removes the file, unless it has been renamed. */
 class TempStoreFile implements StoreSink, Disposable {
   readonly #path: string;
   /** The destination with symbolic links resolved, so that a link keeps pointing to it. */
@@ -89,12 +88,10 @@ class TempStoreFile implements StoreSink, Disposable {
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
   readonly #resources: DisposableStack;
-  /** Buffered and not yet written. */
-  readonly #messages: Message[] = [];
-  readonly #answers: Answer[] = [];
+  readonly #bufferedMessages: Message[] = [];
+  readonly #bufferedAnswers: Answer[] = [];
   #answeredAt: Millis = 0;
-  /** Bytes not yet synced. */
-  #bytes = 0;
+  #unsyncedBytes = 0;
   #lastSeq = 0;
   #lastAnswer = 0;
 
@@ -107,9 +104,11 @@ class TempStoreFile implements StoreSink, Disposable {
       const realPath = this.#realPath = replaced === undefined ? path : realpathSync(path);
       this.#tempPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
       // SQLite gives a new store these permissions too.
-      this.#file = resources.use(this.#create(isBackup || replaced !== undefined ? 0o600 : 0o644));
+      this.#file = resources.use(
+        this.#createTempFile(isBackup || replaced !== undefined ? 0o600 : 0o644),
+      );
       resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
-      if (replaced !== undefined && !isBackup) this.#inherit(replaced);
+      if (replaced !== undefined && !isBackup) this.#inheritPermissions(replaced);
     } catch (error) {
       throw fileError(error, path);
     }
@@ -129,17 +128,17 @@ class TempStoreFile implements StoreSink, Disposable {
 
   async addMessages(messages: readonly Message[]): Promise<void> {
     for (const message of messages) {
-      this.#messages.push(message);
-      this.#bytes += ITEM_BYTES + message.payload.length;
+      this.#bufferedMessages.push(message);
+      this.#unsyncedBytes += ITEM_OVERHEAD_BYTES + message.payload.length;
     }
     this.#lastSeq = messages.at(-1)!.seq;
     await this.#flushIfDue();
   }
 
   async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
-    for (const answer of answers) this.#answers.push(answer);
+    for (const answer of answers) this.#bufferedAnswers.push(answer);
     this.#answeredAt = at;
-    this.#bytes += ITEM_BYTES * answers.length;
+    this.#unsyncedBytes += ITEM_OVERHEAD_BYTES * answers.length;
     await this.#flushIfDue();
   }
 
@@ -186,13 +185,13 @@ class TempStoreFile implements StoreSink, Disposable {
   }
 
   /**
-   * The temporary name is fixed, so that crashes leave at most one file behind. A lock shows that
-   * it is in use.
+   * Creates and locks the temporary file. Its name is fixed, so that crashes leave at most one file
+   * behind; the lock distinguishes a running copy from such a leftover.
    */
-  #create(mode: number): Deno.FsFile {
+  #createTempFile(mode: number): Deno.FsFile {
     if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) {
-      using other = Deno.openSync(this.#tempPath);
-      if (!other.tryLockSync(true)) {
+      using existingFile = Deno.openSync(this.#tempPath);
+      if (!existingFile.tryLockSync(true)) {
         throw transientError(this.#path, "another command is writing it");
       }
     }
@@ -207,7 +206,7 @@ class TempStoreFile implements StoreSink, Disposable {
    * Copies the owner and mode, since a restore is often run by root for a coordinator that isn't
    * root.
    */
-  #inherit({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
+  #inheritPermissions({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
     if (Deno.build.os === "windows") return;
     try {
       Deno.chownSync(this.#tempPath, uid, gid);
@@ -220,16 +219,19 @@ class TempStoreFile implements StoreSink, Disposable {
   }
 
   async #flushIfDue(): Promise<void> {
-    const isStep = this.#bytes >= STEP_BYTES;
-    if (isStep || Math.max(this.#messages.length, this.#answers.length) >= ROW_ITEMS) {
+    const isSyncDue = this.#unsyncedBytes >= SYNC_INTERVAL_BYTES;
+    if (
+      isSyncDue ||
+      Math.max(this.#bufferedMessages.length, this.#bufferedAnswers.length) >= MAX_BUFFERED_ITEMS
+    ) {
       this.#writeRows();
     }
-    if (isStep) await this.#sync();
+    if (isSyncDue) await this.#sync();
   }
 
   #writeRows(): void {
-    const messages = this.#messages.splice(0);
-    const answers = this.#answers.splice(0);
+    const messages = this.#bufferedMessages.splice(0);
+    const answers = this.#bufferedAnswers.splice(0);
     this.#lastAnswer += answers.length;
     this.#write(() => {
       insertMessages(this.#statements, messages);
@@ -248,7 +250,7 @@ class TempStoreFile implements StoreSink, Disposable {
   }
 
   async #sync(): Promise<void> {
-    this.#bytes = 0;
+    this.#unsyncedBytes = 0;
     this.#write(() => this.#db.exec("COMMIT"));
     await this.#file.sync().catch((error) => {
       throw fileError(error, this.#path);

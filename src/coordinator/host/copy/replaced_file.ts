@@ -6,23 +6,28 @@
 import { fileReason } from "../../../os/files.ts";
 import { isTransient } from "../../../os/transient_error.ts";
 import { hasChecksum } from "../sqlite/sqlite_backup.ts";
-import { IN_USE, requireWritable, StoreError, transientError } from "../sqlite/sqlite_errors.ts";
+import {
+  requireWritable,
+  StoreError,
+  StoreInUseError,
+  transientError,
+} from "../sqlite/sqlite_errors.ts";
 import { fileIdentity, isOpenHere, lockWal } from "../sqlite/sqlite_open.ts";
 import { SqliteReader } from "../sqlite/sqlite_reader.ts";
 import { isStore } from "../sqlite/sqlite_schema.ts";
 import { lossSince, readMarker, type StoreMarker } from "../sqlite/store_marker.ts";
 import { lostUpTo, type StoreHead } from "./store_copy.ts";
 
-/** The file that a copy will replace. No coordinator can start with it until it is released. */
+/** The file that a copy will replace. It is locked against coordinators until released. */
 export class ReplacedFile implements Disposable {
   /** False if the file is missing or empty. */
   readonly hasContents: boolean;
   /** Whether it is a backup that no coordinator has used. */
   readonly isBackup: boolean = false;
   readonly #path: string;
-  readonly #file: string | null;
-  /** Why the file isn't a store, not even a damaged one. Null if it is one. */
-  readonly #foreign: Error | null = null;
+  readonly #fileIdentity: string | null;
+  /** Null if the file is a store, even a damaged one. */
+  readonly #notAStoreError: Error | null = null;
   readonly #head: StoreHead | null = null;
   readonly #marker: StoreMarker | null;
   readonly #resources: DisposableStack;
@@ -34,9 +39,9 @@ export class ReplacedFile implements Disposable {
   constructor(path: string) {
     using resources = new DisposableStack();
     this.#path = path;
-    this.#file = fileIdentity(path);
+    this.#fileIdentity = fileIdentity(path);
     this.#marker = readMarker(path);
-    this.hasContents = sizeOf(path) > 0;
+    this.hasContents = fileSize(path) > 0;
     // A rename would bypass write protection, and could replace another user's store.
     if (!isOpenHere(path)) requireWritable(path);
     try {
@@ -44,7 +49,7 @@ export class ReplacedFile implements Disposable {
     } catch (error) {
       if (isTransient(error)) throw error;
       // A file with a marker is a store, even if its header is damaged.
-      if (this.#marker === null) this.#foreign = error as Error;
+      if (this.#marker === null) this.#notAStoreError = error as Error;
     }
     try {
       const reader = resources.use(SqliteReader.open(path, { acceptsIncomplete: true }));
@@ -53,7 +58,7 @@ export class ReplacedFile implements Disposable {
       this.#head = { store, history, lastSeq };
     } catch (error) {
       // Any other error means that the store is missing or damaged.
-      if ((error as Error).message.endsWith(IN_USE)) throw error;
+      if (error instanceof StoreInUseError) throw error;
     }
     resources.use(lockWal(path));
     this.#resources = resources.move();
@@ -61,7 +66,7 @@ export class ReplacedFile implements Disposable {
 
   /** @throws {Error} if the file belongs to another program. */
   requireStore(): void {
-    if (this.#foreign !== null) throw this.#foreign;
+    if (this.#notAStoreError !== null) throw this.#notAStoreError;
   }
 
   /** Returns the highest sequence number that is known to be lost if `state` replaces the file. */
@@ -77,10 +82,10 @@ export class ReplacedFile implements Disposable {
    */
   release(): void {
     this.#resources.dispose();
-    if (fileIdentity(this.#path) !== this.#file) {
+    if (fileIdentity(this.#path) !== this.#fileIdentity) {
       throw transientError(this.#path, "another process has written it meanwhile");
     }
-    lockWal(this.#path)[Symbol.dispose](); // An empty or damaged file had nothing to lock.
+    lockWal(this.#path)[Symbol.dispose](); // Check again: an empty or damaged file couldn't be locked earlier.
   }
 
   [Symbol.dispose](): void {
@@ -88,7 +93,7 @@ export class ReplacedFile implements Disposable {
   }
 }
 
-function sizeOf(path: string): number {
+function fileSize(path: string): number {
   let info: Deno.FileInfo;
   try {
     info = Deno.statSync(path);

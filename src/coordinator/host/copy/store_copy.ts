@@ -1,12 +1,13 @@
 /**
- * Copies a store, which is the mechanism behind backup, restore and migration. A source of either
- * kind streams its messages and answers into a target of either kind, in constant memory.
+ * Copies a store, for backup, restore and migration. A source streams its messages and answers (the
+ * replies kept for retried requests) into a target, in constant memory. Each may be a file or
+ * JetStream.
  *
  * A source may be in use, and the copy never blocks its coordinator. Stored messages are immutable
- * and are only pruned from the front. So a source takes a snapshot of the state and copies the
- * messages up to it. If some are pruned before it reaches them, it takes a later snapshot, in which
- * they are no longer needed. That is why the state comes last, and may declare messages as pruned
- * that the target already has.
+ * and are only pruned from the front, so a source takes a snapshot of the state and copies the
+ * messages up to that point. If some are pruned before they are copied, the source takes a later
+ * snapshot, in which they are no longer needed. That is why the state comes last, and may mark
+ * messages as pruned that the target already has.
  */
 
 import { setImmediate } from "node:timers/promises";
@@ -106,8 +107,8 @@ export class SourceError extends Error {
 
 /** The source is inconsistent. */
 export class DamagedSource extends Error {
-  constructor(what: string) {
-    super(`the store is damaged: ${what}`);
+  constructor(problem: string) {
+    super(`the store is damaged: ${problem}`);
   }
 }
 
@@ -138,8 +139,8 @@ class VerifyingSink implements StoreSink {
   readonly #options: CopyOptions;
   readonly #gaps: Deletion[] = [];
   #lastSeq = 0;
-  #messages = 0;
-  #answers = 0;
+  #messageCount = 0;
+  #answerCount = 0;
 
   constructor(sink: StoreSink | null, options: CopyOptions) {
     this.#sink = sink;
@@ -152,13 +153,13 @@ class VerifyingSink implements StoreSink {
     if (first > this.#lastSeq + 1) this.#gaps.push({ first: this.#lastSeq + 1, last: first - 1 });
     this.#lastSeq = messages.at(-1)!.seq;
     await this.#forward((sink) => sink.addMessages(messages));
-    this.#messages += messages.length;
-    this.#options.onProgress(this.#sink === null ? "checked" : "copied", this.#messages);
+    this.#messageCount += messages.length;
+    this.#options.onProgress(this.#sink === null ? "checked" : "copied", this.#messageCount);
   }
 
   async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
     await this.#forward((sink) => sink.addAnswers(answers, at));
-    this.#answers += answers.length;
+    this.#answerCount += answers.length;
   }
 
   end(state: StoreState): CopyResult {
@@ -175,7 +176,7 @@ class VerifyingSink implements StoreSink {
       }
       messages -= last - first + 1;
     }
-    return { state, messages, answers: Math.min(this.#answers, ANSWERS_KEPT) };
+    return { state, messages, answers: Math.min(this.#answerCount, ANSWERS_KEPT) };
   }
 
   async #forward(add: (sink: StoreSink) => Promise<void>): Promise<void> {
@@ -187,15 +188,15 @@ class VerifyingSink implements StoreSink {
   }
 }
 
-/** A full list of deletions may have dropped any gap. */
+/** Whether the history explains a gap. A full list of deletions may have dropped it. */
 function isRecorded(gap: Deletion, { deletions }: StoreHistory): boolean {
   return deletions.length >= MAX_DELETIONS ||
     deletions.some(({ first, last }) => first <= gap.first && gap.last <= last);
 }
 
 /**
- * Returns the highest sequence number that is known to be lost if a copy replaces a store. That is
- * the copy's own if the replaced store is unknown or belongs to another group.
+ * Returns the highest sequence number that is known to be lost if a copy replaces a store. If the
+ * replaced store is unknown or belongs to another group, returns the copy's `lastSeq`.
  */
 export function lostUpTo(copy: StoreHead, replaced: StoreHead | null): number {
   if (replaced === null) return copy.lastSeq;

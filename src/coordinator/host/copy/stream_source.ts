@@ -44,7 +44,7 @@ const READER_OPTIONS = {
   seed: 0,
 };
 
-const KEYS: readonly CheckpointKey[] = ["checkpoint", "latest"];
+const CHECKPOINT_KEYS: readonly CheckpointKey[] = ["checkpoint", "latest"];
 
 /** A replicated store, as read by a process that isn't one of its coordinators. */
 export class ReplicatedStore {
@@ -92,8 +92,8 @@ export class ReplicatedStore {
   }
 
   /**
-   * Like `head`, as a checkpoint. During an incomplete copy, it is that of the store being
-   * replaced.
+   * Like `head`, but returns a checkpoint. During an incomplete copy, this is the state of the
+   * store being replaced.
    */
   async furthestState(): Promise<Checkpoint | null> {
     const states = (await this.#knownStates()).filter(({ store }) => store !== "");
@@ -108,7 +108,7 @@ export class ReplicatedStore {
   async copyTo(sink: StoreSink, onDamage?: (problem: string) => void): Promise<StoreState> {
     const { last } = await this.run(this.stream.bounds());
     const end = last === 0 ? null : await this.run(this.stream.get(last));
-    let progress: Progress = { after: 0, lastMissing: 0 };
+    let progress: CopyProgress = { after: 0, lastMissing: 0 };
     if (end !== null) progress = await this.#copyMessages(sink, progress, end);
     const answers = new AnswerQueue(sink);
     for (let attempts = 0; attempts < MAX_SNAPSHOT_ATTEMPTS; attempts++) {
@@ -129,12 +129,12 @@ export class ReplicatedStore {
   /**
    * Runs a task against the servers.
    *
-   * @param between Awaited before each batch of calls.
+   * @param beforeBatch Awaited before each batch of calls.
    */
-  async run<T>(task: Task<T>, between?: () => Promise<void>): Promise<T> {
+  async run<T>(task: Task<T>, beforeBatch?: () => Promise<void>): Promise<T> {
     let step = task.next([]);
     while (!step.done) {
-      await between?.();
+      await beforeBatch?.();
       this.#signal?.throwIfAborted();
       step = task.next(await Promise.all(step.value.map((one) => this.#jetStream.perform(one))));
     }
@@ -144,7 +144,7 @@ export class ReplicatedStore {
   async #inspect(): Promise<{ hasEntries: boolean; checkpoints: Checkpoint[] }> {
     const { stream, bucket } = await this.#jetStream.admin.inspect();
     const checkpoints: Checkpoint[] = [];
-    for (const key of bucket === null ? [] : KEYS) {
+    for (const key of bucket === null ? [] : CHECKPOINT_KEYS) {
       const stored = await this.run(call("getCheckpoint", { key }));
       if (stored !== null) checkpoints.push(stored.checkpoint);
     }
@@ -164,13 +164,13 @@ export class ReplicatedStore {
   /** Reads the state at the stream's end, and copies its answers. */
   async #salvage(answers: AnswerQueue): Promise<Salvage> {
     const options = { ...READER_OPTIONS, onEntry: (entry: Entry) => answers.add(entry) };
-    const pinged = await this.#lastAcknowledged();
-    for (const since = performance.now();;) {
+    const acknowledgedIndex = await this.#lastAcknowledged();
+    for (const startedAt = performance.now();;) {
       const reader = await this.run(StoreReader.open(this.stream, options), () => answers.flush());
       await answers.flush();
       const salvage = reader.salvage();
-      if (salvage.state.index >= pinged) return salvage;
-      if (performance.now() - since > REPLICATION_LIMITS.silenceMs) {
+      if (salvage.state.index >= acknowledgedIndex) return salvage;
+      if (performance.now() - startedAt > REPLICATION_LIMITS.silenceMs) {
         throw new Error(
           "the servers don't have all entries that its coordinator has acknowledged: try again",
         );
@@ -180,8 +180,8 @@ export class ReplicatedStore {
   }
 
   /**
-   * Returns the index of the leader's latest entry, or 0 if no leader answers. It is needed because
-   * a lagging server reports a shorter stream.
+   * Returns the index of the leader's latest entry, or 0 if no leader answers. The stream's own
+   * length isn't reliable, because a lagging server reports a shorter stream.
    */
   async #lastAcknowledged(): Promise<number> {
     const leader = (await this.#inspect()).checkpoints.at(-1)?.leader ?? null;
@@ -197,7 +197,11 @@ export class ReplicatedStore {
   }
 
   /** Copies the messages after `from` that are needed as of `end` and are still in the stream. */
-  async #copyMessages(sink: StoreSink, from: Progress, end: StreamPosition): Promise<Progress> {
+  async #copyMessages(
+    sink: StoreSink,
+    from: CopyProgress,
+    end: StreamPosition,
+  ): Promise<CopyProgress> {
     let { lastMissing } = from;
     let after = Math.max(from.after, end.prunedUpTo);
     while (after < end.lastSeq) {
@@ -211,7 +215,7 @@ export class ReplicatedStore {
 }
 
 /** The last message copied, and the last one that was missing from the stream (0 if none was). */
-interface Progress {
+interface CopyProgress {
   readonly after: number;
   readonly lastMissing: number;
 }
@@ -245,7 +249,7 @@ function isUnexplained(seq: number, { prunedUpTo, history }: Checkpoint): boolea
     !history?.deletions.some(({ first, last }) => first <= seq && seq <= last);
 }
 
-function toStoreState(checkpoint: Checkpoint): StoreState {
+export function toStoreState(checkpoint: Checkpoint): StoreState {
   const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
   return { store, history, lastSeq, lastAt, prunedUpTo, members };
 }

@@ -38,18 +38,15 @@ import {
 } from "./store_copy.ts";
 import { ReplicatedStore } from "./stream_source.ts";
 
-/**
- * The number of messages or answers per entry. Each takes at most 400 bytes besides its payload.
- */
-const ENTRY_ITEMS = 2048;
+/** Counts messages or answers. Each takes at most 400 bytes besides its payload. */
+const MAX_ITEMS_PER_ENTRY = 2048;
 
 /** A generous bound on an entry's other fields and the server's overhead. */
 const ENTRY_OVERHEAD_BYTES = 1024;
 
-/** The term of a copy's entries. */
-const TERM = "migration";
+const COPY_TERM = "migration";
 
-const CONCURRENT_WRITER =
+const CONCURRENT_WRITER_ERROR =
   "another process is writing to the store: stop all of its coordinators first";
 
 export interface StreamTargetOptions extends CopyOptions {
@@ -72,7 +69,11 @@ export async function writeReplicatedStore(
   options: StreamTargetOptions,
 ): Promise<CopyResult> {
   let bytes = 0;
-  const copy = await copyStore(measured(source, (part) => bytes += part), null, options);
+  const copy = await copyStore(
+    withSizeReports(source, (chunkBytes) => bytes += chunkBytes),
+    null,
+    options,
+  );
   await options.beforeChange?.();
   // The term distinguishes this copy's marker from that of a concurrent copy.
   const marker: Checkpoint = { ...UNKNOWN_STATE, term: crypto.randomUUID() };
@@ -85,17 +86,17 @@ export async function writeReplicatedStore(
   }
   const checkpoint = await writer.finish();
   const stored = await store.run(call("getCheckpoint", {}));
-  if (stored?.checkpoint.term !== marker.term) throw new Error(CONCURRENT_WRITER);
+  if (stored?.checkpoint.term !== marker.term) throw new Error(CONCURRENT_WRITER_ERROR);
   await jetStream.overwriteCheckpoint("latest", checkpoint);
   const { revision } = stored;
   if (!await store.run(call("putCheckpoint", { checkpoint, revision }))) {
-    throw new Error(CONCURRENT_WRITER);
+    throw new Error(CONCURRENT_WRITER_ERROR);
   }
   return copy;
 }
 
 /** Wraps a source so that it reports the approximate size of each chunk in a stream. */
-function measured(source: StoreSource, onBytes: (bytes: number) => void): StoreSource {
+function withSizeReports(source: StoreSource, onBytes: (bytes: number) => void): StoreSource {
   return (sink) =>
     source({
       addMessages(messages) {
@@ -119,16 +120,16 @@ async function replaceStream(
   bytes: number,
   { signal, replaced = new ReplicatedStore(jetStream, signal), onChanged }: StreamTargetOptions,
 ): Promise<void> {
-  const furthest = await replaced.furthestState();
+  const furthestState = await replaced.furthestState();
   await jetStream.admin.prepareNewStream(bytes);
   signal.throwIfAborted();
   const writeMarker = async () => {
     await jetStream.overwriteCheckpoint("checkpoint", marker);
-    if (furthest !== null) await jetStream.overwriteCheckpoint("latest", furthest);
+    if (furthestState !== null) await jetStream.overwriteCheckpoint("latest", furthestState);
   };
   onChanged?.();
-  // Full servers have space only after the deletion. Until then, the old checkpoints reveal the
-  // loss.
+  // Full servers can store the marker only after the stream is deleted. If the copy is interrupted
+  // in between, the old checkpoints reveal that entries are missing.
   const isMarked = await writeMarker().then(() => true, (error) => {
     if (error instanceof FullFailure) return false;
     throw error;
@@ -155,19 +156,19 @@ class EntryWriter implements StoreSink {
     this.#position = { ...INITIAL_POSITION, lastSeq: prunedUpTo, prunedUpTo };
   }
 
-  async addMessages(all: readonly Message[]): Promise<void> {
+  async addMessages(items: readonly Message[]): Promise<void> {
     assert(this.#checkpoint === null, "messages come before answers");
-    const needed = all.filter(({ seq }) => seq > this.#state.prunedUpTo);
-    for (const { messages } of splitIntoPages(needed, ENTRY_ITEMS)) {
+    const neededMessages = items.filter(({ seq }) => seq > this.#state.prunedUpTo);
+    for (const { messages } of splitIntoPages(neededMessages, MAX_ITEMS_PER_ENTRY)) {
       const { seq: lastSeq, at: lastAt } = messages.at(-1)!;
       await this.#append({ messages, lastSeq, lastAt });
     }
   }
 
-  async addAnswers(all: readonly Answer[]): Promise<void> {
+  async addAnswers(items: readonly Answer[]): Promise<void> {
     this.#checkpoint ??= await this.#endMessages();
-    for (let i = 0; i < all.length; i += ENTRY_ITEMS) {
-      const answers = all.slice(i, i + ENTRY_ITEMS);
+    for (let i = 0; i < items.length; i += MAX_ITEMS_PER_ENTRY) {
+      const answers = items.slice(i, i + MAX_ITEMS_PER_ENTRY);
       await this.#append({ answers, answered: this.#position.answered + answers.length });
     }
   }
@@ -187,7 +188,7 @@ class EntryWriter implements StoreSink {
     return {
       ...this.#position,
       time: this.#time,
-      term: TERM,
+      term: COPY_TERM,
       store,
       history,
       leader: null,
@@ -196,9 +197,9 @@ class EntryWriter implements StoreSink {
   }
 
   async #append(contents: Partial<Entry>): Promise<void> {
-    const entry = { ...emptyEntry(this.#position, TERM, this.#time), ...contents };
+    const entry = { ...emptyEntry(this.#position, COPY_TERM, this.#time), ...contents };
     if (!await this.#store.run(this.#store.stream.append(entry))) {
-      throw new Error(CONCURRENT_WRITER);
+      throw new Error(CONCURRENT_WRITER_ERROR);
     }
     this.#position = copyPosition(entry);
   }

@@ -30,7 +30,7 @@ import { type FileFindings, surveyRows } from "./survey.ts";
 /** The maximum number of SQLite integrity errors that are reported. */
 const MAX_INTEGRITY_ERRORS = 5;
 
-const INCOMPLETE: Readonly<Record<Incompleteness, string>> = {
+const INCOMPLETENESS_DESCRIPTIONS: Readonly<Record<Incompleteness, string>> = {
   "missing-wal":
     "it is an incomplete copy: its -wal file, which has the latest changes, is missing",
   "foreign-wal": "its -wal file belongs to another store, or to another state of this one",
@@ -80,7 +80,7 @@ export async function checkFile(path: string, options: CopyOptions): Promise<Fil
       isEndInDoubt: check.incomplete !== null || file.walDamagedAt !== null,
     };
     const findings = await surveyRows(salvageRows(file), evidence, sink);
-    // The only row that can be missing without a trace is a member's.
+    // The checksum shows a change, and only a member's row can vanish without a trace.
     const lost = check.isAltered && isIntact(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
     return { ...findings, lost, problems: [...new Set([...problems, ...findings.problems])] };
   };
@@ -88,7 +88,7 @@ export async function checkFile(path: string, options: CopyOptions): Promise<Fil
   return { findings, salvage };
 }
 
-/** SQLite can't read a WAL without creating an index, and a read-only connection leaves that behind. */
+/** Removes the WAL index (`-shm`), which a read-only connection creates and leaves behind. */
 function removeUnusedIndex(path: string, indexPath: string): void {
   if (!existsSync(indexPath)) return;
   try {
@@ -118,12 +118,12 @@ function checkPages(path: string): string[] {
   const problems = pageProblems(file);
   if (problems.length === 0) return [];
   // Check twice, because a running coordinator may have been writing there.
-  using again = new PageFile(path);
-  return pageProblems(again).filter((problem) => problems.includes(problem));
+  using reopenedFile = new PageFile(path);
+  return pageProblems(reopenedFile).filter((problem) => problems.includes(problem));
 }
 
 function pageProblems({ isCutOff, walDamagedAt }: PageFile): string[] {
-  const problems = isCutOff ? ["the file is cut off within a page"] : [];
+  const problems = isCutOff ? ["the file is truncated within a page"] : [];
   if (walDamagedAt !== null) problems.push(`its -wal file is damaged at byte ${walDamagedAt}`);
   return problems;
 }
@@ -141,13 +141,13 @@ async function readWithSqlite(
   const problems: string[] = [];
   const check: SqliteCheck = { problems, incomplete: null, isAltered: false, findings: null };
   if (Deno.statSync(path).size === 0) {
-    return { ...check, problems: [INCOMPLETE.empty], incomplete: "empty" };
+    return { ...check, problems: [INCOMPLETENESS_DESCRIPTIONS.empty], incomplete: "empty" };
   }
   try {
     using reader = SqliteReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
     const { db, format } = reader;
     check.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
-    if (check.incomplete !== null) problems.push(INCOMPLETE[check.incomplete]);
+    if (check.incomplete !== null) problems.push(INCOMPLETENESS_DESCRIPTIONS[check.incomplete]);
     problems.push(...schemaProblems(reader), ...integrityProblems(db));
     if (problems.length > 0) return check;
     const evidence = { format, marker, isEndInDoubt: false };
@@ -158,9 +158,9 @@ async function readWithSqlite(
     check.isAltered = false;
   } catch (error) {
     options.signal.throwIfAborted();
-    const described = storeError(error, path);
-    if (isTransient(described)) throw described;
-    const { message } = (described.cause ?? described) as Error;
+    const storeFailure = storeError(error, path);
+    if (isTransient(storeFailure)) throw storeFailure;
+    const { message } = (storeFailure.cause ?? storeFailure) as Error;
     const reason = message.replace(`${path}: `, "").replace(/;.*/, "");
     problems.push(`it can't be opened or read: ${reason}`);
   }
@@ -172,14 +172,16 @@ function schemaProblems(reader: SqliteReader): string[] {
   // These queries name their columns, which covers the tables of format 1 too.
   reader.messages(Number.MAX_SAFE_INTEGER).next();
   reader.answers(Number.MAX_SAFE_INTEGER).next();
-  using model = new DatabaseSync(IN_MEMORY);
-  createIfEmpty(model);
+  using referenceDb = new DatabaseSync(IN_MEMORY);
+  createIfEmpty(referenceDb);
   const describeColumns = (db: DatabaseSync, table: string) =>
     JSON.stringify(db.prepare("SELECT * FROM pragma_table_info(?)").all(table)).slice(0, -1);
   // Later formats have only added columns.
-  return model.prepare("SELECT name FROM sqlite_schema").all()
+  return referenceDb.prepare("SELECT name FROM sqlite_schema").all()
     .map(({ name }) => String(name))
-    .filter((table) => !describeColumns(model, table).startsWith(describeColumns(reader.db, table)))
+    .filter((table) =>
+      !describeColumns(referenceDb, table).startsWith(describeColumns(reader.db, table))
+    )
     .map((table) => `the columns of the table ${table} are wrong`);
 }
 
@@ -187,7 +189,7 @@ function integrityProblems(db: DatabaseSync): string[] {
   return db.prepare(`PRAGMA integrity_check(${MAX_INTEGRITY_ERRORS})`).all()
     .flatMap((row) => String(row.integrity_check).split("\n"))
     .filter((line) => line !== "ok" && !line.startsWith("***"))
-    .map((line) => `SQLite's integrity check says: ${line}`);
+    .map((line) => `SQLite's integrity check reports: ${line}`);
 }
 
 function readRows(db: DatabaseSync): StoreRows {

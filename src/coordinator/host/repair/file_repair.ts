@@ -6,13 +6,12 @@
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
-import { fileError, IN_USE, requireWritable, transientError } from "../sqlite/sqlite_errors.ts";
+import { fileError, requireWritable, StoreInUseError } from "../sqlite/sqlite_errors.ts";
 import { fileIdentity, lockWal } from "../sqlite/sqlite_open.ts";
 import { checkFile } from "./file_check.ts";
 import { type CheckOutcome, checkOutcome, repairedState } from "./findings.ts";
 
-/** The files that hold a store's data. */
-const SUFFIXES = ["", "-wal"];
+const DATA_FILE_SUFFIXES = ["", "-wal"];
 
 /**
  * Checks a store, and repairs it if it is damaged and anything is recoverable.
@@ -22,7 +21,7 @@ const SUFFIXES = ["", "-wal"];
 export async function repairFile(path: string, options: CopyOptions): Promise<CheckOutcome> {
   const realPath = Deno.realPathSync(path);
   lockWal(path)[Symbol.dispose](); // Refuse a running store before reading it.
-  const before = fileVersion(realPath);
+  const versionBeforeCheck = fileVersion(realPath);
   const { findings, salvage } = await checkFile(path, options);
   const outcome = checkOutcome(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
@@ -30,42 +29,46 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ch
   requireWritable(path);
   using _lock = lockWal(path);
   const original = findUnusedName(realPath);
-  const file = fileIdentity(realPath);
+  const originalIdentity = fileIdentity(realPath);
   const { isBackup } = findings;
-  let saved = findings;
+  let salvaged = findings;
   await writeStoreFile(path, async (sink) => {
-    saved = await salvage(sink);
-    if (saved.state === null) throw transientError(path, IN_USE);
-    return repairedState(saved.state, saved.lost);
+    salvaged = await salvage(sink);
+    if (salvaged.state === null) throw new StoreInUseError(path);
+    return repairedState(salvaged.state, salvaged.lost);
   }, {
     ...options,
     isBackup,
     beforeChange(): void {
       // A coordinator may have started before the lock was taken, or there was no WAL to lock.
-      if (fileVersion(realPath) !== before) throw transientError(path, IN_USE);
+      if (fileVersion(realPath) !== versionBeforeCheck) throw new StoreInUseError(path);
       keepOriginal(realPath, original);
     },
   }).catch((error) => {
-    if (fileIdentity(realPath) === file) restoreOriginal(realPath, original);
+    if (fileIdentity(realPath) === originalIdentity) restoreOriginal(realPath, original);
     throw error;
   });
-  // The marker's information is now in the history.
+  // The history now records the loss that the marker file showed.
   if (!isBackup) rmSync(`${realPath}-marker`, { force: true });
-  return { result: "repaired", findings: saved, original };
+  return { result: "repaired", findings: salvaged, original };
 }
 
 /** Returns a string that changes whenever the data does. */
 function fileVersion(path: string): string {
-  return SUFFIXES.map((suffix) => {
-    const file = statSync(path + suffix, { throwIfNoEntry: false });
-    return file?.size ? `${file.ino} ${file.size} ${file.mtimeMs}` : "";
+  return DATA_FILE_SUFFIXES.map((suffix) => {
+    const originalIdentity = statSync(path + suffix, { throwIfNoEntry: false });
+    return originalIdentity?.size
+      ? `${originalIdentity.ino} ${originalIdentity.size} ${originalIdentity.mtimeMs}`
+      : "";
   }).join();
 }
 
 function findUnusedName(path: string): string {
   for (let number = 1;; number++) {
     const name = `${path}.damaged${number === 1 ? "" : `.${number}`}`;
-    if (SUFFIXES.every((suffix) => !lstatSync(name + suffix, { throwIfNoEntry: false }))) {
+    if (
+      DATA_FILE_SUFFIXES.every((suffix) => !lstatSync(name + suffix, { throwIfNoEntry: false }))
+    ) {
       return name;
     }
   }
@@ -77,7 +80,7 @@ function findUnusedName(path: string): string {
  */
 function keepOriginal(path: string, name: string): void {
   try {
-    for (const suffix of SUFFIXES) {
+    for (const suffix of DATA_FILE_SUFFIXES) {
       if (!statSync(path + suffix, { throwIfNoEntry: false })) continue;
       try {
         Deno.linkSync(path + suffix, name + suffix);
@@ -98,5 +101,5 @@ function restoreOriginal(path: string, name: string): void {
   if (fileIdentity(`${path}-wal`) === null && fileIdentity(`${name}-wal`) !== null) {
     Deno.renameSync(`${name}-wal`, `${path}-wal`);
   }
-  for (const suffix of SUFFIXES) rmSync(name + suffix, { force: true });
+  for (const suffix of DATA_FILE_SUFFIXES) rmSync(name + suffix, { force: true });
 }

@@ -12,9 +12,12 @@ import {
 } from "../../../persistent/protocol/store_history.ts";
 import type { StoreState } from "../copy/store_copy.ts";
 
-/** Data that a store has lost and that its history doesn't record yet. */
+/**
+ * Data that a store has lost and that its history doesn't record yet. The field names are part of
+ * the `--json` output.
+ */
 export type LostData =
-  /** Their sequence numbers aren't reused. */
+  /** A range of messages. Their sequence numbers aren't reused. */
   | ({ readonly what: "messages" } & Deletion)
   /** The latest changes may be missing. */
   | ({ readonly what: "end" } & Loss)
@@ -32,7 +35,7 @@ export interface Findings {
   /** Short descriptions of the damage to the files or the stream. */
   readonly problems: readonly string[];
   readonly lost: readonly LostData[];
-  /** The remaining state, without any record of `lost`. Null if nothing remains. */
+  /** The surviving state, before `lost` is recorded in its history. Null if nothing survives. */
   readonly state: StoreState | null;
   /** The number of readable messages and answers. */
   readonly messages: number;
@@ -75,7 +78,7 @@ export function affectedMembers(loss: LostData, state: StoreState | null): Membe
  */
 export function repairedState(state: StoreState, lost: readonly LostData[]): StoreState {
   const { lastSeq, prunedUpTo } = state;
-  const log = historyLog(state.store, withDeletions(state.history, lost));
+  const log = createHistoryLog(state.store, withDeletions(state.history, lost));
   const end = lost.find((loss) => loss.what === "end");
   const hasLostMembers = lost.some(({ what }) => what === "members");
   if (end !== undefined || hasLostMembers) {
@@ -94,13 +97,13 @@ export function repairedState(state: StoreState, lost: readonly LostData[]): Sto
 
 /** Returns the history with the lost messages added. */
 export function withDeletions(history: StoreHistory, lost: readonly LostData[]): StoreHistory {
-  const log = historyLog("", { ...history, deletions: [] });
+  const log = createHistoryLog("", { ...history, deletions: [] });
   const gaps = [...history.deletions, ...lost.filter((loss) => loss.what === "messages")];
   for (const gap of mergeClosest(gaps)) recordDeletion(log, gap);
   return log.history;
 }
 
-function historyLog(store: string, history: StoreHistory): HistoryLog {
+function createHistoryLog(store: string, history: StoreHistory): HistoryLog {
   const log: HistoryLog = {
     store,
     history,
@@ -110,32 +113,32 @@ function historyLog(store: string, history: StoreHistory): HistoryLog {
 }
 
 /**
- * Merges the closest ranges until they fit into a history. Messages within a merged range that the
- * store still has are delivered.
+ * Merges the closest ranges until they fit into a history. A merged range may cover messages that
+ * the store still has; those are delivered as usual.
  */
 function mergeClosest(gaps: readonly Deletion[]): Deletion[] {
   const sorted = gaps.toSorted((one, other) => one.first - other.first);
   const distanceBefore = (i: number) => sorted[i]!.first - sorted[i - 1]!.last;
-  const starts = new Set(
+  const rangeStarts = new Set(
     [...sorted.keys()].slice(1)
       .sort((one, other) => distanceBefore(other) - distanceBefore(one))
       .slice(0, MAX_DELETIONS - 1),
   );
-  const joined: Deletion[] = [];
+  const merged: Deletion[] = [];
   for (const [i, { first, last }] of sorted.entries()) {
-    const before = i === 0 || starts.has(i) ? undefined : joined.pop();
-    joined.push({ first: before?.first ?? first, last: Math.max(last, before?.last ?? 0) });
+    const previous = i === 0 || rangeStarts.has(i) ? undefined : merged.pop();
+    merged.push({ first: previous?.first ?? first, last: Math.max(last, previous?.last ?? 0) });
   }
-  return joined;
+  return merged;
 }
 
 /** Returns the parts of a gap that a history doesn't record. */
 export function unrecorded({ first, last }: Deletion, { deletions }: StoreHistory): Deletion[] {
   const parts: Deletion[] = [];
-  for (const known of deletions.toSorted((one, other) => one.first - other.first)) {
-    if (known.last < first || known.first > last) continue;
-    if (known.first > first) parts.push({ first, last: known.first - 1 });
-    first = known.last + 1;
+  for (const recorded of deletions.toSorted((one, other) => one.first - other.first)) {
+    if (recorded.last < first || recorded.first > last) continue;
+    if (recorded.first > first) parts.push({ first, last: recorded.first - 1 });
+    first = recorded.last + 1;
   }
   return first <= last ? [...parts, { first, last }] : parts;
 }

@@ -10,18 +10,18 @@
 import type { Cell, PageFile, TreePage } from "./sqlite_pages.ts";
 import { DECODERS, type Row, type RowKind, type StoreRows, TABLES } from "./store_rows.ts";
 
-const KINDS = Object.keys(TABLES) as RowKind[];
+const ROW_KINDS = Object.keys(TABLES) as RowKind[];
 
 /**
  * With `auto_vacuum`, root pages come right after the first pointer map: first those of the four tables
  * that every store has, then those of a few others.
  */
-const FIRST_ROOT = 3;
+const FIRST_ROOT_PAGE = 3;
 const CORE_KINDS: readonly RowKind[] = ["name", "members", "messages", "answers"];
-const ROOTS_MAX = 10;
+const MAX_ROOTS = 10;
 
 /** No real b-tree is deeper. */
-const DEPTH_MAX = 20;
+const MAX_TREE_DEPTH = 20;
 
 /** The remaining pages of a table. */
 interface Table {
@@ -39,21 +39,21 @@ interface TreePosition {
   readonly isLast: boolean;
 }
 
-const ROOT: TreePosition = { parent: null, depth: 0, isFirst: true, isLast: true };
+const ROOT_POSITION: TreePosition = { parent: null, depth: 0, isFirst: true, isLast: true };
 
 /** Reads every page once and returns the rows, which are read again on demand. */
 export function salvageRows(file: PageFile): StoreRows {
   const visited = new Set<number>();
-  const roots = rootsInSchema(file) ?? rootsByContents(file);
+  const roots = findRootsInSchema(file) ?? findRootsByContents(file);
   const tables = new Map<RowKind, Table>();
-  for (const kind of KINDS) {
+  for (const kind of ROW_KINDS) {
     const root = roots.get(kind);
     tables.set(
       kind,
-      root === undefined ? { pages: [], holes: new Set() } : walk(file, root, visited),
+      root === undefined ? { pages: [], holes: new Set() } : walkTree(file, root, visited),
     );
   }
-  for (let number = FIRST_ROOT; number <= file.pageCount; number++) {
+  for (let number = FIRST_ROOT_PAGE; number <= file.pageCount; number++) {
     if (visited.has(number) || ["free", "unknown"].includes(file.pageUse(number).type)) continue;
     const page = file.tree(number);
     const kind = page && detectKind(page);
@@ -66,7 +66,7 @@ export function salvageRows(file: PageFile): StoreRows {
 /** Returns the root page of each table by name, or null unless the whole schema is readable. */
 export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
   const tables = new Map<unknown, number>();
-  for (const row of readRows(file, walk(file, 1, new Set()))) {
+  for (const row of readRows(file, walkTree(file, 1, new Set()))) {
     if (typeof row?.[3] !== "number") return null;
     // The name is stored twice, so a mismatch reveals damage.
     if (row[0] === "table" && row[1] !== row[2]) return null;
@@ -75,16 +75,18 @@ export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
   return tables;
 }
 
-function rootsInSchema(file: PageFile): Map<RowKind, number> | null {
+function findRootsInSchema(file: PageFile): Map<RowKind, number> | null {
   const tables = tablesInSchema(file);
   const roots = new Map<RowKind, number>();
-  for (const kind of KINDS) {
+  for (const kind of ROW_KINDS) {
     const root = TABLES[kind].map((name) => tables?.get(name)).find((root) => root !== undefined);
     if (root !== undefined) roots.set(kind, root);
   }
   const isPlausible = CORE_KINDS.every((kind) => roots.has(kind)) &&
     new Set(tables!.values()).size === tables!.size &&
-    [...roots.values()].every((root) => root >= FIRST_ROOT && root < FIRST_ROOT + tables!.size);
+    [...roots.values()].every((root) =>
+      root >= FIRST_ROOT_PAGE && root < FIRST_ROOT_PAGE + tables!.size
+    );
   return isPlausible ? roots : null;
 }
 
@@ -92,26 +94,26 @@ function rootsInSchema(file: PageFile): Map<RowKind, number> | null {
  * Finds the roots without a schema. A table that isn't found gets the unreadable page 0 as its
  * root, unless it is certain to be empty.
  */
-function rootsByContents(file: PageFile): Map<RowKind, number> {
+function findRootsByContents(file: PageFile): Map<RowKind, number> {
   const roots = new Map<RowKind, number>();
   let isAnyUnknown = false;
-  for (let i = 0; i < ROOTS_MAX; i++) {
+  for (let i = 0; i < MAX_ROOTS; i++) {
     const isCore = i < CORE_KINDS.length;
-    const { pages, holes } = walk(file, FIRST_ROOT + i, new Set());
+    const { pages, holes } = walkTree(file, FIRST_ROOT_PAGE + i, new Set());
     const kind = pages.values().map(({ number }) => detectKind(file.tree(number)!)).find(Boolean);
     if (kind && CORE_KINDS.includes(kind) === isCore && !roots.has(kind)) {
-      roots.set(kind, FIRST_ROOT + i);
+      roots.set(kind, FIRST_ROOT_PAGE + i);
     } else if (isCore && pages.length + holes.size > 0) isAnyUnknown = true;
   }
-  for (const kind of KINDS) if (isAnyUnknown && !roots.has(kind)) roots.set(kind, 0);
+  for (const kind of ROW_KINDS) if (isAnyUnknown && !roots.has(kind)) roots.set(kind, 0);
   return roots;
 }
 
-function walk(file: PageFile, root: number, visited: Set<number>): Table {
+function walkTree(file: PageFile, root: number, visited: Set<number>): Table {
   const table: Table = { pages: [], holes: new Set() };
   const visit = (number: number, { parent, depth, isFirst, isLast }: TreePosition): void => {
     const use = file.pageUse(number);
-    const isInvalid = visited.has(number) || use.type === "free" || depth > DEPTH_MAX;
+    const isInvalid = visited.has(number) || use.type === "free" || depth > MAX_TREE_DEPTH;
     const page = isInvalid ? null : file.tree(number);
     const isMisplaced = use.type === "child" && use.parent !== parent;
     const isEmptyChild = parent !== null && page?.cells.length === 0 && page.children.length === 0;
@@ -133,7 +135,7 @@ function walk(file: PageFile, root: number, visited: Set<number>): Table {
       });
     }
   };
-  visit(root, ROOT);
+  visit(root, ROOT_POSITION);
   return table;
 }
 
@@ -141,7 +143,7 @@ function* readRows(file: PageFile, { pages, holes }: Table): Generator<Row | nul
   if (holes.has("start")) yield null;
   for (const [i, { number }] of pages.toSorted((one, other) => one.key - other.key).entries()) {
     for (const cell of file.tree(number)?.cells ?? []) yield readRow(cell);
-    // One null marks all holes in the middle. Their positions show in the keys, where that matters.
+    // One null stands for all holes in the middle. Gaps in the keys show where they are.
     if (i === 0 && holes.size > 0 && pages.length > 1) yield null;
   }
   if (holes.has("end") || holes.size > 0 && pages.length <= 1) yield null;
@@ -156,7 +158,7 @@ function readRow(cell: Cell): Row | null {
 function detectKind({ cells }: TreePage): RowKind | undefined {
   for (const cell of cells) {
     const row = readRow(cell);
-    const kind = KINDS.find((kind) => DECODERS[kind](row) !== null);
+    const kind = ROW_KINDS.find((kind) => DECODERS[kind](row) !== null);
     if (kind !== undefined) return kind;
   }
   return undefined;

@@ -35,21 +35,21 @@ const PAGE_TYPE = { indexInterior: 2, tableInterior: 5, indexLeaf: 10, tableLeaf
 const POINTER_TYPE = { root: 1, free: 2, child: 5 } as const;
 
 /** A pointer map page has five bytes for each of the pages after it. */
-const POINTERS = Math.floor(PAGE_BYTES / 5);
+const POINTERS_PER_MAP_PAGE = Math.floor(PAGE_BYTES / 5);
 
 /** The minimum and maximum part of an overflowing record that stays on its page. */
-const LOCAL_MIN = Math.floor((PAGE_BYTES - 12) * 32 / 255) - 23;
-const LOCAL_MAX_TABLE = PAGE_BYTES - 35;
-const LOCAL_MAX_INDEX = Math.floor((PAGE_BYTES - 12) * 64 / 255) - 23;
+const MIN_LOCAL_BYTES = Math.floor((PAGE_BYTES - 12) * 32 / 255) - 23;
+const MAX_LOCAL_TABLE_BYTES = PAGE_BYTES - 35;
+const MAX_LOCAL_INDEX_BYTES = Math.floor((PAGE_BYTES - 12) * 64 / 255) - 23;
 
 /** The sizes of the serial types below 12: null, integers, a float, the constants 0 and 1. */
-const SERIAL_BYTES = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
+const SERIAL_TYPE_BYTES = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * A database and its write-ahead log, opened for reading without any lock. Closing it releases the
- * locks that SQLite holds on the file in this process.
+ * A database and its write-ahead log, opened for reading without any lock. Note that closing any
+ * descriptor of a file, including this one, releases this process's SQLite locks on it.
  */
 export class PageFile implements Disposable {
   readonly #files: DisposableStack;
@@ -109,7 +109,7 @@ export class PageFile implements Disposable {
 
   /** Distinguishes pages in use from free ones, which may still contain deleted rows. */
   pageUse(number: number): PageUse {
-    const mapNumber = number - (number - 2) % (POINTERS + 1);
+    const mapNumber = number - (number - 2) % (POINTERS_PER_MAP_PAGE + 1);
     if (number <= 2 || number === mapNumber) return { type: "used" };
     if (this.#pointerMap?.number !== mapNumber) {
       this.#pointerMap = { number: mapNumber, bytes: this.read(mapNumber) };
@@ -138,34 +138,34 @@ export class PageFile implements Disposable {
   #readFreelist(): Set<number> | null {
     const header = this.read(1);
     if (header === null || dataView(header).getUint16(16) !== PAGE_BYTES) return null;
-    const free = new Set<number>();
+    const freePages = new Set<number>();
     for (let trunk = dataView(header).getUint32(32); trunk !== 0;) {
-      const bytes = free.has(trunk) ? null : this.read(trunk);
+      const bytes = freePages.has(trunk) ? null : this.read(trunk);
       if (bytes === null) return null;
       const view = dataView(bytes);
-      free.add(trunk);
+      freePages.add(trunk);
       const end = Math.min(PAGE_BYTES, 8 + 4 * view.getUint32(4));
-      for (let at = 8; at < end; at += 4) free.add(view.getUint32(at));
+      for (let at = 8; at < end; at += 4) freePages.add(view.getUint32(at));
       trunk = view.getUint32(0);
     }
-    return free.size === dataView(header).getUint32(36) ? free : null;
+    return freePages.size === dataView(header).getUint32(36) ? freePages : null;
   }
 
   #parseTree(bytes: Uint8Array, start: number): TreePage {
     const view = dataView(bytes);
     const type = bytes[start]!;
     const isInterior = type < PAGE_TYPE.indexLeaf;
-    const pointers = start + (isInterior ? 12 : 8);
-    const pointersEnd = pointers + 2 * view.getUint16(start + 3);
+    const pointersStart = start + (isInterior ? 12 : 8);
+    const pointersEnd = pointersStart + 2 * view.getUint16(start + 3);
     const contentStart = view.getUint16(start + 5);
     const cells: Cell[] = [];
     const children: number[] = [];
-    const extents = freeBlocks(view, view.getUint16(start + 1));
+    const extents = readFreeBlocks(view, view.getUint16(start + 1));
     let isIntact = pointersEnd <= contentStart;
-    for (let at = pointers; at < Math.min(pointersEnd, PAGE_BYTES); at += 2) {
+    for (let at = pointersStart; at < Math.min(pointersEnd, PAGE_BYTES); at += 2) {
       const offset = view.getUint16(at);
-      const reader = new Reader(bytes, offset);
-      const isRead = offset > at && orNull(() => {
+      const reader = new ByteReader(bytes, offset);
+      const isRead = offset > at && tryParse(() => {
         if (isInterior) children.push(reader.uint32());
         if (type === PAGE_TYPE.tableInterior) reader.varint();
         else cells.push(this.#parseCell(reader, type === PAGE_TYPE.tableLeaf));
@@ -178,31 +178,39 @@ export class PageFile implements Disposable {
     return {
       cells,
       children,
-      isIntact: isIntact && covers(extents, contentStart, bytes[start + 7]!),
+      isIntact: isIntact && coversPage(extents, contentStart, bytes[start + 7]!),
     };
   }
 
-  #parseCell(reader: Reader, hasRowid: boolean): Cell {
+  #parseCell(reader: ByteReader, hasRowid: boolean): Cell {
     const size = reader.varint();
     const rowid = hasRowid ? reader.varint() : 0;
-    const localMax = hasRowid ? LOCAL_MAX_TABLE : LOCAL_MAX_INDEX;
-    const surplus = LOCAL_MIN + (size - LOCAL_MIN) % (PAGE_BYTES - 4);
-    const local = reader.bytes(size <= localMax ? size : surplus <= localMax ? surplus : LOCAL_MIN);
-    const overflow = local.length < size ? reader.uint32() : 0;
-    return { rowid, values: () => orNull(() => parseRecord(this.#join(local, size, overflow))) };
+    const maxLocalBytes = hasRowid ? MAX_LOCAL_TABLE_BYTES : MAX_LOCAL_INDEX_BYTES;
+    const surplus = MIN_LOCAL_BYTES + (size - MIN_LOCAL_BYTES) % (PAGE_BYTES - 4);
+    const local = reader.bytes(
+      size <= maxLocalBytes ? size : surplus <= maxLocalBytes ? surplus : MIN_LOCAL_BYTES,
+    );
+    const overflowPage = local.length < size ? reader.uint32() : 0;
+    return {
+      rowid,
+      values: () => tryParse(() => parseRecord(this.#assembleRecord(local, size, overflowPage))),
+    };
   }
 
-  /** Assembles a record from its overflow pages. */
-  #join(local: Uint8Array, size: number, next: number): Uint8Array {
+  #assembleRecord(local: Uint8Array, size: number, nextPage: number): Uint8Array {
     if (local.length === size) return local;
     const parts = new Map<number, Uint8Array>([[0, local]]);
-    for (let left = size - local.length; left > 0; left -= PAGE_BYTES - 4) {
-      const bytes = parts.has(next) ? null : this.read(next);
+    for (
+      let remainingBytes = size - local.length;
+      remainingBytes > 0;
+      remainingBytes -= PAGE_BYTES - 4
+    ) {
+      const bytes = parts.has(nextPage) ? null : this.read(nextPage);
       if (bytes === null) throw new RangeError("An overflow page is missing");
-      parts.set(next, bytes.subarray(4, 4 + left));
-      next = dataView(bytes).getUint32(0);
+      parts.set(nextPage, bytes.subarray(4, 4 + remainingBytes));
+      nextPage = dataView(bytes).getUint32(0);
     }
-    if (next !== 0) throw new RangeError("The chain of overflow pages is too long");
+    if (nextPage !== 0) throw new RangeError("The chain of overflow pages is too long");
     const record = new Uint8Array(size);
     let at = 0;
     for (const part of parts.values()) {
@@ -213,8 +221,8 @@ export class PageFile implements Disposable {
   }
 }
 
-/** A cursor that throws a RangeError at the end of the bytes. */
-class Reader {
+/** A cursor that throws a RangeError if it reads past the end. */
+class ByteReader {
   readonly #bytes: Uint8Array;
   at: number;
 
@@ -224,7 +232,7 @@ class Reader {
   }
 
   bytes(count: number): Uint8Array {
-    if (this.at + count > this.#bytes.length) throw new RangeError("The bytes end early");
+    if (this.at + count > this.#bytes.length) throw new RangeError("Unexpected end of data");
     return this.#bytes.subarray(this.at, this.at += count);
   }
 
@@ -239,29 +247,29 @@ class Reader {
       value = 128 * value + (byte & 0x7f);
       if (byte < 0x80) return value;
     }
-    throw new RangeError("A number doesn't end");
+    throw new RangeError("Unterminated varint");
   }
 }
 
 function parseRecord(record: Uint8Array): Column[] {
-  const header = new Reader(record, 0);
+  const header = new ByteReader(record, 0);
   const headerEnd = header.varint();
-  const body = new Reader(record, headerEnd);
+  const body = new ByteReader(record, headerEnd);
   const values: Column[] = [];
   while (header.at < headerEnd) values.push(parseValue(header.varint(), body));
   if (header.at !== headerEnd || body.at !== record.length) {
-    throw new RangeError("The columns don't fill the record");
+    throw new RangeError("The columns don't match the record's size");
   }
   return values;
 }
 
-function parseValue(type: number, body: Reader): Column {
+function parseValue(type: number, body: ByteReader): Column {
   if (type >= 12) {
     const bytes = body.bytes(Math.floor((type - 12) / 2));
     return type % 2 === 0 ? bytes : UTF8.decode(bytes);
   }
-  if (type >= SERIAL_BYTES.length) throw new RangeError("A column has a reserved type");
-  const bytes = body.bytes(SERIAL_BYTES[type]!);
+  if (type >= SERIAL_TYPE_BYTES.length) throw new RangeError("A column has a reserved type");
+  const bytes = body.bytes(SERIAL_TYPE_BYTES[type]!);
   if (type === 0) return null;
   if (type === 7) return dataView(bytes).getFloat64(0);
   if (type > 7) return type - 8;
@@ -270,30 +278,34 @@ function parseValue(type: number, body: Reader): Column {
 
 type Extent = readonly [start: number, end: number];
 
-function freeBlocks(view: DataView, first: number): Extent[] {
+function readFreeBlocks(view: DataView, first: number): Extent[] {
   const blocks: Extent[] = [];
-  for (let at = first, before = 0; at > before && at <= PAGE_BYTES - 4; at = view.getUint16(at)) {
+  for (
+    let at = first, previousOffset = 0;
+    at > previousOffset && at <= PAGE_BYTES - 4;
+    at = view.getUint16(at)
+  ) {
     blocks.push([at, at + view.getUint16(at + 2)]);
-    before = at;
+    previousOffset = at;
   }
   return blocks;
 }
 
 /**
- * Whether the extents fill a page from `start` on without overlap, except for `fragmented` bytes.
+ * Whether the extents fill a page from `start` on without overlap, except for `fragmentedBytes`.
  */
-function covers(extents: readonly Extent[], start: number, fragmented: number): boolean {
+function coversPage(extents: readonly Extent[], start: number, fragmentedBytes: number): boolean {
   let at = start;
   for (const [from, to] of extents.toSorted(([one], [other]) => one - other)) {
     if (from < at) return false;
-    fragmented -= from - at;
+    fragmentedBytes -= from - at;
     at = to;
   }
-  return at <= PAGE_BYTES && fragmented === PAGE_BYTES - at;
+  return at <= PAGE_BYTES && fragmentedBytes === PAGE_BYTES - at;
 }
 
 /** Returns null if `parse` finds malformed bytes. */
-function orNull<T>(parse: () => T): T | null {
+function tryParse<T>(parse: () => T): T | null {
   try {
     return parse();
   } catch (error) {

@@ -37,17 +37,17 @@ interface Frame {
   readonly pageCount: number;
   /** Changes whenever the log starts over. Older frames stay in the file. */
   readonly salt: bigint;
-  /** Whether its checksum continues the one stored before it. */
+  /** Whether the frame's checksum is correct, given the one stored in the previous frame. */
   readonly isValid: boolean;
 }
 
 /** Reads `bytes.length` bytes at an offset. Returns false if the file ends before that. */
 export function readAt(file: Deno.FsFile, offset: number, bytes: Uint8Array): boolean {
   file.seekSync(offset, Deno.SeekMode.Start);
-  for (let done = 0; done < bytes.length;) {
-    const count = file.readSync(bytes.subarray(done));
+  for (let bytesRead = 0; bytesRead < bytes.length;) {
+    const count = file.readSync(bytes.subarray(bytesRead));
     if (count === null) return false;
-    done += count;
+    bytesRead += count;
   }
   return true;
 }
@@ -58,7 +58,7 @@ export function readWal(file: Deno.FsFile): WalIndex {
   const isLittleEndian = header.getUint32(0) !== WAL_MAGIC + 1;
   const sum = checksum(header, 0, 24, [0, 0], isLittleEndian);
   const isHeaderValid = header.getUint32(0) >>> 1 === WAL_MAGIC >>> 1 &&
-    matchesStored(sum, header, 24);
+    matchesStoredChecksum(sum, header, 24);
   const frames = () => readFrames(file, storedChecksum(header, 24), isLittleEndian);
   if (isHeaderValid) return indexFrames(frames(), header.getBigUint64(16));
   // SQLite syncs the header before it writes a frame, so a crash can't leave frames without a
@@ -73,36 +73,36 @@ function indexFrames(frames: Iterable<Frame>, salt: bigint): WalIndex {
   let pageCount: number | null = null;
   let uncommitted: Frame[] = [];
   let invalidAt: number | null = null;
-  let laterCommits = 0;
+  let commitsAfterDamage = 0;
   for (const frame of frames) {
     if (!frame.isValid || frame.salt !== salt) invalidAt ??= frame.offset;
     if (frame.salt !== salt) continue;
     uncommitted.push(frame);
     if (frame.pageCount === 0) continue;
     // A crash can tear the last transaction, but then no other transaction follows it.
-    if (invalidAt !== null && (++laterCommits < 2 || !frame.isValid)) continue;
+    if (invalidAt !== null && (++commitsAfterDamage < 2 || !frame.isValid)) continue;
     for (const { page, offset, isValid } of uncommitted) {
       offsets.set(page, isValid ? offset + FRAME_HEADER_BYTES : null);
     }
     uncommitted = [];
     pageCount = frame.pageCount;
   }
-  return { offsets, pageCount, damagedAt: laterCommits < 2 ? null : invalidAt };
+  return { offsets, pageCount, damagedAt: commitsAfterDamage < 2 ? null : invalidAt };
 }
 
 function* readFrames(
   file: Deno.FsFile,
-  before: Checksum,
+  previousChecksum: Checksum,
   isLittleEndian: boolean,
 ): Generator<Frame> {
   const bytes = new Uint8Array(FRAME_BYTES);
   const view = new DataView(bytes.buffer);
   for (let offset = HEADER_BYTES; readAt(file, offset, bytes); offset += FRAME_BYTES) {
-    const head = checksum(view, 0, 8, before, isLittleEndian);
-    const sum = checksum(view, FRAME_HEADER_BYTES, FRAME_BYTES, head, isLittleEndian);
+    const headerChecksum = checksum(view, 0, 8, previousChecksum, isLittleEndian);
+    const sum = checksum(view, FRAME_HEADER_BYTES, FRAME_BYTES, headerChecksum, isLittleEndian);
     const page = view.getUint32(0);
-    const isValid = page > 0 && matchesStored(sum, view, 16);
-    before = storedChecksum(view, 16);
+    const isValid = page > 0 && matchesStoredChecksum(sum, view, 16);
+    previousChecksum = storedChecksum(view, 16);
     yield { offset, page, pageCount: view.getUint32(4), salt: view.getBigUint64(8), isValid };
   }
 }
@@ -125,6 +125,6 @@ function storedChecksum(view: DataView, at: number): Checksum {
   return [view.getUint32(at), view.getUint32(at + 4)];
 }
 
-function matchesStored([first, second]: Checksum, view: DataView, at: number): boolean {
+function matchesStoredChecksum([first, second]: Checksum, view: DataView, at: number): boolean {
   return first === view.getUint32(at) && second === view.getUint32(at + 4);
 }

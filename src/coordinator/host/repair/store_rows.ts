@@ -19,7 +19,7 @@ import type { StoreMetadata as HistoryRow } from "../sqlite/sqlite_queries.ts";
 /** The columns of a row. Columns that were added after the row was written may be missing. */
 export type Row = readonly Column[];
 
-/** Consecutive messages or answers, with the numbers of the first and the last. */
+/** A row's consecutive messages or answers, with the numbers of the first and the last. */
 export interface Run<T> {
   readonly first: number;
   readonly last: number;
@@ -32,11 +32,11 @@ const count = integer(0, Number.MAX_SAFE_INTEGER);
 const name = text(1, 64);
 
 export const DECODERS = {
-  messages: orNull(decodeMessageRow),
-  answers: orNull(decodeAnswerRow),
-  members: orNull(decodeMemberRow),
-  name: orNull(decodeNameRow),
-  history: orNull(decodeHistoryRow),
+  messages: nullOnError(decodeMessageRow),
+  answers: nullOnError(decodeAnswerRow),
+  members: nullOnError(decodeMemberRow),
+  name: nullOnError(decodeNameRow),
+  history: nullOnError(decodeHistoryRow),
 } as const;
 
 export type RowKind = keyof typeof DECODERS;
@@ -64,43 +64,45 @@ function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
     ? decodeMessages(third, last)
     : fromColumns(last, [at, third, fourth]);
   const isSorted = items.every((message, i) => message.at >= (items[i - 1]?.at ?? 0));
-  if (!isSorted || items.at(-1)?.at !== at) throw new TypeError("The times are wrong");
-  return makeRun(items, last, at);
+  if (!isSorted || items.at(-1)?.at !== at) throw new TypeError("The timestamps are inconsistent");
+  return toRowItems(items, last, at);
 }
 
 function decodeAnswerRow([n, time, third, fourth]: Row): Run<Answer> {
   const last = count(n, "n");
   const at = count(time, "at");
   if (typeof third === "string") {
-    return makeRun([{ request: third, seq: count(fourth, "seq") }], last, at);
+    return toRowItems([{ request: third, seq: count(fourth, "seq") }], last, at);
   }
-  verifyChecksum(fourth, [last, at, blob(third)]);
-  return makeRun(decodeAnswers(blob(third)), last, at);
+  verifyChecksum(fourth, [last, at, requireBlob(third)]);
+  return toRowItems(decodeAnswers(requireBlob(third)), last, at);
 }
 
 function decodeMemberRow(row: Row): MemberRecord {
   const [id, host, port, state, session, cursor, offlineSince] = row;
   const [request = null, seq = null, checksum] = row.slice(7);
   verifyChecksum(checksum, row.slice(0, 9));
-  if (state === "offline" && offlineSince === null) throw new TypeError("The time is missing");
+  if (state === "offline" && offlineSince === null) {
+    throw new TypeError("An offline member has no offlineSince");
+  }
   const address = { host, port };
   const queued = request === null && seq === null ? {} : { queued: { request, seq } };
   return memberRecord({ id, address, state, session, cursor, offlineSince, ...queued }, "member");
 }
 
 function decodeNameRow(row: Row): string {
-  if (row.length !== 1) throw new TypeError("The row has other columns");
+  if (row.length !== 1) throw new TypeError("Expected exactly one column");
   return name(row[0], "id");
 }
 
 function decodeHistoryRow(row: Row): HistoryRow {
   const [store, bytes, lastSeq, lastAt, changedAt, isBackup, checksum] = row;
   verifyChecksum(checksum, row.slice(0, 6));
-  const history = decodeHistory(blob(bytes));
+  const history = decodeHistory(requireBlob(bytes));
   const { epochs, deletions } = history;
   const isSorted = epochs.every(({ after }, i) => after > (epochs[i - 1]?.after ?? -1));
   if (!isSorted || deletions.some(({ first, last }) => first < 1 || first > last)) {
-    throw new TypeError("The history contradicts itself");
+    throw new TypeError("The history is inconsistent");
   }
   return {
     store: name(store, "store"),
@@ -112,17 +114,19 @@ function decodeHistoryRow(row: Row): HistoryRow {
   };
 }
 
-function makeRun<T>(items: readonly T[], last: number, at: number): Run<T> {
-  if (items.length === 0 || items.length > last) throw new TypeError("The row's number is wrong");
+function toRowItems<T>(items: readonly T[], last: number, at: number): Run<T> {
+  if (items.length === 0 || items.length > last) {
+    throw new TypeError("The row's key doesn't match its item count");
+  }
   return { first: last - items.length + 1, last, at, items };
 }
 
-function blob(column: Column | undefined): Uint8Array {
+function requireBlob(column: Column | undefined): Uint8Array {
   if (column instanceof Uint8Array) return column;
   throw new TypeError("A column isn't a blob");
 }
 
-function orNull<T>(decode: (row: Row) => T): (row: Row | null) => T | null {
+function nullOnError<T>(decode: (row: Row) => T): (row: Row | null) => T | null {
   return (row) => {
     try {
       return row === null ? null : decode(row);

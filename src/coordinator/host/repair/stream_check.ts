@@ -4,7 +4,7 @@
  * immediately rather than when a member first needs them.
  */
 
-import type { Checkpoint, Entry } from "../../../persistent/protocol/replication/entries.ts";
+import type { Entry } from "../../../persistent/protocol/replication/entries.ts";
 import { EntryStream } from "../../../persistent/protocol/replication/entry_stream.ts";
 import { REPLICATION_LIMITS } from "../../../persistent/protocol/replication/limits.ts";
 import {
@@ -18,9 +18,9 @@ import {
   StreamFailure,
   type Task,
 } from "../../../persistent/protocol/replication/tasks.ts";
-import { type Deletion, EMPTY_HISTORY } from "../../../persistent/protocol/store_history.ts";
-import type { CopyOptions, StoreState } from "../copy/store_copy.ts";
-import { ReplicatedStore } from "../copy/stream_source.ts";
+import type { Deletion } from "../../../persistent/protocol/store_history.ts";
+import type { CopyOptions } from "../copy/store_copy.ts";
+import { ReplicatedStore, toStoreState } from "../copy/stream_source.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import { UnusableStoreError } from "../replication/nats_errors.ts";
 import {
@@ -57,10 +57,10 @@ class OptionalStream extends EntryStream {
 /**
  * Reads a whole store without modifying it.
  *
- * @throws {Unusable} if there is no store; a plain error if the servers don't answer.
+ * @throws {UnusableStoreError} if there is no store; a plain error if the servers don't answer.
  */
 export async function checkStream(jetStream: JetStream, options: CopyOptions): Promise<Findings> {
-  return (await survey(jetStream, options)).findings;
+  return (await scanStore(jetStream, options)).findings;
 }
 
 /** Checks a store that no coordinator is serving, and repairs it if it is damaged. */
@@ -68,11 +68,13 @@ export async function repairStream(
   jetStream: JetStream,
   options: CopyOptions,
 ): Promise<CheckOutcome> {
-  const { findings, scan } = await survey(jetStream, options);
+  const { findings, scan } = await scanStore(jetStream, options);
   const outcome = checkOutcome(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
-  const unsafe = jetStream.admin.unsafeSettings();
-  if (unsafe !== null) throw new UnusableStoreError(`nothing is repaired, because ${unsafe}`);
+  const unsafeSettings = jetStream.admin.unsafeSettings();
+  if (unsafeSettings !== null) {
+    throw new UnusableStoreError(`nothing is repaired, because ${unsafeSettings}`);
+  }
 
   options.signal.throwIfAborted();
   await jetStream.admin.create();
@@ -92,14 +94,14 @@ export async function repairStream(
   throw new Error("the stream has changed meanwhile: stop all of its coordinators first");
 }
 
-async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions) {
+async function scanStore(jetStream: JetStream, { signal, onProgress }: CopyOptions) {
   const parts = await jetStream.admin.inspect();
   if (parts.stream === null && parts.bucket === null) {
     throw new UnusableStoreError("there is no such store");
   }
   jetStream.admin.requireReadable();
   const store = new ReplicatedStore(jetStream, signal);
-  let scan = await store.run(read());
+  let scan = await store.run(scanStream());
   if (scan.reader.isBlank) {
     throw new UnusableStoreError("the store is empty: no coordinator has used it");
   }
@@ -107,7 +109,7 @@ async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions)
   let findings = buildFindings(scan, gaps, messages);
   if (checkOutcome(findings).result !== "whole") {
     // A running coordinator may have pruned those entries or handled their loss in the meantime.
-    scan = await store.run(read());
+    scan = await store.run(scanStream());
     findings = buildFindings(scan, gaps, messages);
   }
   const problems = [
@@ -119,15 +121,19 @@ async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions)
   return { findings: { ...findings, problems }, scan };
 }
 
-function* read(): Task<StreamScan> {
-  const stored = yield* attempt("getCheckpoint", {});
-  let answered = stored instanceof StreamFailure ? undefined : stored?.checkpoint?.answered;
+function* scanStream(): Task<StreamScan> {
+  const storedCheckpoint = yield* attempt("getCheckpoint", {});
+  let answered = storedCheckpoint instanceof StreamFailure
+    ? undefined
+    : storedCheckpoint?.checkpoint?.answered;
   let answers = 0;
   let lostAnswers = 0;
   const onEntry = (entry: Entry) => {
-    const before = entry.answered - entry.answers.length;
-    // The snapshot's writer has already handled the earlier losses.
-    lostAnswers = entry.isSnapshot ? 0 : lostAnswers + Math.max(0, before - (answered ?? before));
+    const answeredBefore = entry.answered - entry.answers.length;
+    // The leader that wrote a snapshot has already handled any losses before it.
+    lostAnswers = entry.isSnapshot
+      ? 0
+      : lostAnswers + Math.max(0, answeredBefore - (answered ?? answeredBefore));
     answers += entry.answers.length;
     answered = entry.answered;
   };
@@ -174,11 +180,6 @@ function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: nu
   if (loss?.membersAfter !== undefined) lost.push(UNKNOWN_MEMBERS);
   if (lostAnswers > 0 && problems.length > 0) lost.push({ what: "answers", count: lostAnswers });
   if (state.store === "") lost.push({ what: "name" });
-  const isAnyLeft = state.store !== "" || state.members.length + messages > 0;
-  return { problems, lost, state: isAnyLeft ? state : null, messages, answers };
-}
-
-function toStoreState(checkpoint: Checkpoint): StoreState {
-  const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
-  return { store, history, lastSeq, lastAt, prunedUpTo, members };
+  const isAnythingRecoverable = state.store !== "" || state.members.length + messages > 0;
+  return { problems, lost, state: isAnythingRecoverable ? state : null, messages, answers };
 }

@@ -3,6 +3,7 @@
  * and repairs use the same rules, whether the rows come from SQLite or from salvaged pages.
  */
 
+import { sumBy } from "../../../base/sum.ts";
 import { LOAD_BYTES, LOAD_MESSAGES } from "../../../persistent/protocol/loaded_messages.ts";
 import type { Answer, MemberRecord } from "../../../persistent/protocol/message_log.ts";
 import {
@@ -46,7 +47,7 @@ interface TableScan {
   isEndDamaged: boolean;
 }
 
-interface Members {
+interface MemberScan {
   readonly records: readonly MemberRecord[];
   readonly lost: LostData | null;
 }
@@ -54,39 +55,40 @@ interface Members {
 /** Copies the usable rows into the sink, and returns the findings. */
 export async function surveyRows(
   rows: StoreRows,
-  evidence: Evidence,
+  hints: Evidence,
   sink: StoreSink,
 ): Promise<FileFindings> {
-  const { head, hasName, ...identity } = readHead(rows, evidence);
+  const { head, hasName, ...identity } = readHead(rows, hints);
   const { store, history } = head;
   const members = readMembers(rows("members"));
   const messages = await readMessages(rows("messages"), sink);
 
   // A message that a member has acknowledged did exist, so its number isn't reused. But if the end
   // of the table is intact, it is just as likely that the cursor is corrupt.
-  const isEndInDoubt = evidence.isEndInDoubt || messages.isEndDamaged;
+  const isEndInDoubt = hints.isEndInDoubt || messages.isEndDamaged;
   const acknowledged = Math.max(0, ...members.records.map(({ cursor }) => cursor));
   const lastSeq = Math.max(messages.last, head.lastSeq, isEndInDoubt ? acknowledged : 0);
-  const prunedUpTo = firstNeeded(members, messages, lastSeq, evidence) - 1;
+  const prunedUpTo = findFirstNeededSeq(members, messages, lastSeq, hints) - 1;
   const lost = findGaps(messages, prunedUpTo, lastSeq)
     .flatMap((gap) => unrecorded(gap, history))
     .map((range): LostData => ({ what: "messages", ...range }));
 
   const answers = await readAnswers(rows("answers"), lastSeq, sink);
-  // A backup is expected to be behind a marker, and its coordinator records that.
-  const marker = head.isBackup ? null : evidence.marker;
-  const behind = marker && lossSince(marker, { ...head, lastSeq });
+  // A backup is expected to be behind a marker file; a coordinator that starts with it records the
+  // loss.
+  const marker = head.isBackup ? null : hints.marker;
+  const markerLoss = marker && lossSince(marker, { ...head, lastSeq });
   const upTo = Math.max(
     lastSeq,
     acknowledged,
     answers.highestSeq,
-    behind?.upTo ?? 0,
+    markerLoss?.upTo ?? 0,
     ...members.records.map(({ queued }) => queued?.seq ?? 0),
-    // A restore leaves later epochs until the next message is stored.
+    // After a restore, the history keeps epochs beyond the end until the next message is stored.
     history.restores.length === 0 ? history.epochs.at(-1)?.after ?? 0 : 0,
   );
-  if (isEndInDoubt || behind !== null || upTo > lastSeq) {
-    lost.push({ what: "end", after: behind?.after ?? lastSeq, upTo });
+  if (isEndInDoubt || markerLoss !== null || upTo > lastSeq) {
+    lost.push({ what: "end", after: markerLoss?.after ?? lastSeq, upTo });
   }
   if (members.lost !== null) lost.push(members.lost);
   if (answers.lost !== null) lost.push({ what: "answers", count: answers.lost });
@@ -130,22 +132,22 @@ function readHead(rows: StoreRows, { format, marker }: Evidence) {
   return { head, hasName: (row?.store ?? name) !== undefined, lost, problems };
 }
 
-function readMembers(rows: Iterable<Row | null>): Members {
+function readMembers(rows: Iterable<Row | null>): MemberScan {
   const records = new Map<MemberId, MemberRecord>();
-  const ids: MemberId[] = [];
+  const lostIds: MemberId[] = [];
   let hasUnknown = false;
   for (const row of rows) {
     const record = DECODERS.members(row);
     const id = row?.[0];
     if (record !== null && !records.has(record.id) && records.size < MAX_MEMBERS) {
       records.set(record.id, record);
-    } else if (typeof id === "string" && isMemberId(id) && !records.has(id)) ids.push(id);
+    } else if (typeof id === "string" && isMemberId(id) && !records.has(id)) lostIds.push(id);
     else hasUnknown = true;
   }
-  const isAnyLost = hasUnknown || ids.length > 0;
+  const isAnyLost = hasUnknown || lostIds.length > 0;
   return {
     records: [...records.values()],
-    lost: isAnyLost ? { what: "members", ids, hasUnknown } : null,
+    lost: isAnyLost ? { what: "members", ids: lostIds, hasUnknown } : null,
   };
 }
 
@@ -153,9 +155,9 @@ async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promis
   const scan = newTableScan();
   let batch: Message[] = [];
   let bytes = 0;
-  const isInOrder = (one: Run<Message>, next: Run<Message>) =>
-    one.last < next.first && one.at <= next.items[0]!.at;
-  for (const run of keptRuns(Iterator.from(rows).map(DECODERS.messages), isInOrder, scan)) {
+  const isInOrder = (previous: Run<Message>, next: Run<Message>) =>
+    previous.last < next.first && previous.at <= next.items[0]!.at;
+  for (const run of consistentRuns(Iterator.from(rows).map(DECODERS.messages), isInOrder, scan)) {
     const isFull = batch.length >= LOAD_MESSAGES || bytes >= LOAD_BYTES;
     if (isFull || batch.length > 0 && batch.at(-1)!.seq + 1 !== run.first) {
       await sink.addMessages(batch);
@@ -177,8 +179,8 @@ async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: St
   let batch: Answer[] = [];
   let highestSeq = 0;
   let count = 0;
-  const isInOrder = (one: Run<Answer>, next: Run<Answer>) => one.last < next.first;
-  for (const run of keptRuns(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
+  const isInOrder = (previous: Run<Answer>, next: Run<Answer>) => previous.last < next.first;
+  for (const run of consistentRuns(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
     for (const answer of run.items) {
       highestSeq = Math.max(highestSeq, answer.seq);
       if (answer.seq <= lastSeq) batch.push(answer);
@@ -189,7 +191,7 @@ async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: St
     batch = [];
   }
   if (batch.length > 0) await sink.addAnswers(batch, scan.lastAt);
-  const missing = scan.gaps.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  const missing = sumBy(scan.gaps, ({ first, last }) => last - first + 1);
   const isAnyLost = missing > 0 || scan.isStartDamaged || scan.isEndDamaged;
   return { count: count + batch.length, highestSeq, lost: isAnyLost ? missing : null };
 }
@@ -209,59 +211,59 @@ function newTableScan(): TableScan {
 
 /**
  * Yields the rows that are in order. Each row is held back until the next one is consistent with
- * it. Otherwise a row without a checksum whose number or time is too high would disqualify all
- * later rows.
+ * it. Otherwise one corrupt row, whose number or time is too high and which has no checksum, would
+ * disqualify all later rows.
  */
-function* keptRuns<T>(
+function* consistentRuns<T>(
   runs: Iterable<Run<T> | null>,
-  isInOrder: (one: Run<T>, next: Run<T>) => boolean,
+  isInOrder: (previous: Run<T>, next: Run<T>) => boolean,
   scan: TableScan,
 ): Generator<Run<T>> {
-  let kept: Run<T> | null = null;
-  let held: Run<T> | null = null;
+  let lastKept: Run<T> | null = null;
+  let pendingRun: Run<T> | null = null;
   const keep = (run: Run<T>): Run<T> => {
-    if (kept !== null && run.first > kept.last + 1) {
-      scan.gaps.push({ first: kept.last + 1, last: run.first - 1 });
+    if (lastKept !== null && run.first > lastKept.last + 1) {
+      scan.gaps.push({ first: lastKept.last + 1, last: run.first - 1 });
     }
     scan.first ||= run.first;
     scan.last = run.last;
     scan.lastAt = run.at;
     scan.count += run.items.length;
-    return kept = run;
+    return lastKept = run;
   };
   for (const run of runs) {
-    if (run === null || kept !== null && !isInOrder(kept, run)) {
+    if (run === null || lastKept !== null && !isInOrder(lastKept, run)) {
       scan.isDamaged = scan.isEndDamaged = true;
-      scan.isStartDamaged ||= held === null && kept === null;
+      scan.isStartDamaged ||= pendingRun === null && lastKept === null;
       continue;
     }
     scan.isEndDamaged = false;
-    if (held !== null && !isInOrder(held, run)) {
+    if (pendingRun !== null && !isInOrder(pendingRun, run)) {
       // Either row may be the corrupt one, so neither is kept.
       scan.isDamaged = scan.isEndDamaged = true;
-      scan.isStartDamaged ||= kept === null;
-      held = null;
+      scan.isStartDamaged ||= lastKept === null;
+      pendingRun = null;
       continue;
     }
-    if (held !== null) yield keep(held);
-    held = run;
+    if (pendingRun !== null) yield keep(pendingRun);
+    pendingRun = run;
   }
-  if (held !== null) yield keep(held);
+  if (pendingRun !== null) yield keep(pendingRun);
 }
 
 /** Returns the first message that the store should have. */
-function firstNeeded(
-  members: Members,
+function findFirstNeededSeq(
+  members: MemberScan,
   messages: TableScan,
   lastSeq: number,
-  evidence: Evidence,
+  hints: Evidence,
 ): number {
   // It is unknown what the lost members still need, and which of the unreadable messages were
   // pruned.
   if (members.lost !== null && messages.isStartDamaged) return 1;
   // Format 1 pruned past members that were offline for longer than td, without moving their
   // cursors.
-  const mayBeStale = evidence.format === 1 && !messages.isStartDamaged;
+  const mayBeStale = hints.format === 1 && !messages.isStartDamaged;
   const cursors = members.records
     .filter(({ offlineSince }) => !mayBeStale || offlineSince === null)
     .map(({ cursor }) => cursor + 1);
@@ -273,10 +275,10 @@ function findGaps(
   neededAfter: number,
   lastSeq: number,
 ): Deletion[] {
-  const all = first === 0 ? [{ first: neededAfter + 1, last: lastSeq }] : [
+  const candidates = first === 0 ? [{ first: neededAfter + 1, last: lastSeq }] : [
     { first: neededAfter + 1, last: first - 1 },
     ...gaps,
     { first: last + 1, last: lastSeq },
   ];
-  return all.filter((gap) => gap.first <= gap.last);
+  return candidates.filter((gap) => gap.first <= gap.last);
 }

@@ -17,13 +17,13 @@ import type { FreeSpace } from "./server_quota.ts";
 const MONITOR_TIMEOUT_MS: Millis = 1000;
 
 /** Space to leave free on each server, for other clients' writes since the last query. */
-const MARGIN_BYTES = 64 * 1024;
+const FREE_SPACE_MARGIN_BYTES = 64 * 1024;
 
 /**
- * A server counts as away after this much silence. The stream's leader hears from the others every
- * second.
+ * A server is reported as "away" (unreachable) after this much silence. The stream's leader
+ * normally hears from each follower every second.
  */
-const AWAY_NANOSECONDS = 3e9;
+const AWAY_AFTER_NS = 3e9;
 
 /** The part of `/varz` that is used here. */
 interface Varz {
@@ -47,18 +47,18 @@ interface SyncSetting {
 
 /**
  * Queries the servers. Nothing is cached, since a server may restart with a different
- * configuration. A server that is away confirms no writes, so its setting doesn't matter.
+ * configuration. An unreachable server confirms no writes, so its setting doesn't matter.
  *
  * @param monitors The candidate addresses of the monitoring endpoints.
- * @throws {Unusable | Error} with a one-line message if the servers can't report which of them have
- * the stream.
+ * @throws {UnusableStoreError | Error} with a one-line message if the servers can't report which of
+ * them have the stream.
  */
 export async function findAcknowledgement(
   jetStream: JetStream,
   monitors: readonly Address[],
 ): Promise<Acknowledgement> {
   const { server } = jetStream;
-  const [info, answers] = await Promise.all([
+  const [info, varzByServer] = await Promise.all([
     jetStream.describe(),
     queryMonitors(server, monitors),
   ]);
@@ -66,7 +66,12 @@ export async function findAcknowledgement(
   if (server === undefined || server.cluster && !info.cluster?.leader) {
     throw new Error("the servers haven't elected a leader for the stream");
   }
-  return determineDurability(streamServers(info, server.server_name), server, answers, monitors);
+  return determineDurability(
+    streamServers(info, server.server_name),
+    server,
+    varzByServer,
+    monitors,
+  );
 }
 
 /**
@@ -81,63 +86,70 @@ export async function predictAcknowledgement(
 ): Promise<Acknowledgement> {
   const { server, admin: { newReplicas } } = jetStream;
   if (server === undefined) throw new Error("the connection to a server has ended");
-  const answers = await queryMonitors(server, monitors);
-  const all = [...answers.values()];
+  const varzByServer = await queryMonitors(server, monitors);
+  const allVarz = [...varzByServer.values()];
   const names = new Set(server.jetstream ? [server.server_name] : []);
-  for (const [name, { jetstream }] of answers) {
+  for (const [name, { jetstream }] of varzByServer) {
     if (server.cluster && jetstream?.config !== undefined) names.add(name);
   }
-  const running = Math.max(0, ...all.map(({ remotes = 0 }) => remotes + 1));
-  const withJetStream = Math.max(0, ...all.map((one) => one.jetstream?.meta?.cluster_size ?? 0));
-  const unseen = running - new Set([...answers.keys(), ...names]).size;
-  if (unseen > 0 && withJetStream > names.size || names.size === 0) names.add("another server");
-  else if (all.length > 0 && names.size < newReplicas) {
+  const runningCount = Math.max(0, ...allVarz.map(({ remotes = 0 }) => remotes + 1));
+  const jetStreamCount = Math.max(
+    0,
+    ...allVarz.map((varz) => varz.jetstream?.meta?.cluster_size ?? 0),
+  );
+  const unmonitoredCount = runningCount - new Set([...varzByServer.keys(), ...names]).size;
+  if (unmonitoredCount > 0 && jetStreamCount > names.size || names.size === 0) {
+    names.add("another server");
+  } else if (allVarz.length > 0 && names.size < newReplicas) {
     throw new Error(`the stream needs ${newReplicas} servers with JetStream, and fewer run`);
   }
-  const holders = [...names].map((name) => ({ name, state: "follower" } as const));
-  return determineDurability(holders, server, answers, monitors);
+  const replicaServers = [...names].map((name) => ({ name, state: "follower" } as const));
+  return determineDurability(replicaServers, server, varzByServer, monitors);
 }
 
-/** @param answers The monitoring data by server name. */
 function determineDurability(
-  holders: readonly Omit<ServerView, "syncs">[],
+  replicaServers: readonly Omit<ServerView, "syncs">[],
   server: ServerInfo,
-  answers: ReadonlyMap<string, Varz>,
+  varzByServer: ReadonlyMap<string, Varz>,
   monitors: readonly Address[],
 ): Acknowledgement {
-  const known = new Map<string, SyncSetting>();
+  const syncSettings = new Map<string, SyncSetting>();
   if (server.jetstream && !canSync(server.version)) {
-    known.set(server.server_name, { ...server, syncs: false });
+    syncSettings.set(server.server_name, { ...server, syncs: false });
   }
-  for (const [name, { version = "", jetstream }] of answers) {
+  for (const [name, { version = "", jetstream }] of varzByServer) {
     // A server that has disabled JetStream confirms no writes, and soon counts as away.
     if (jetstream?.config === undefined) continue;
-    known.set(name, { version, syncs: jetstream.config.sync_always === true });
+    syncSettings.set(name, { version, syncs: jetstream.config.sync_always === true });
   }
-  const servers = holders.map((holder) => ({
-    ...holder,
-    syncs: known.get(holder.name)?.syncs ?? null,
+  const servers = replicaServers.map((replica) => ({
+    ...replica,
+    syncs: syncSettings.get(replica.name)?.syncs ?? null,
   }));
   // A running server that is cut off from the stream's leader may start confirming writes again at
   // any time.
   const { name } = servers.find(({ syncs }) => syncs === false) ??
     servers.find(({ state, syncs }) => state !== "away" && syncs === null) ?? {};
   if (name === undefined) return { means: "disk", servers };
-  return { means: "majority", servers, why: whyNotOnDisk(name, known.get(name), monitors) };
+  return {
+    means: "majority",
+    servers,
+    why: describeMissingSync(name, syncSettings.get(name), monitors),
+  };
 }
 
-function whyNotOnDisk(
+function describeMissingSync(
   name: string,
-  known: SyncSetting | undefined,
+  setting: SyncSetting | undefined,
   monitors: readonly Address[],
 ): string {
-  if (known === undefined) {
-    const tried = monitors.map(formatAddress).join(", ");
-    return `whether ${name} syncs is unknown: its monitoring endpoint isn't at ${tried}`;
+  if (setting === undefined) {
+    const triedAddresses = monitors.map(formatAddress).join(", ");
+    return `whether ${name} syncs is unknown: its monitoring endpoint isn't at ${triedAddresses}`;
   }
-  return canSync(known.version)
+  return canSync(setting.version)
     ? `${name} runs without sync_interval: always`
-    : `${name} is NATS ${known.version}, and only 2.10 and later have sync_interval: always`;
+    : `${name} is NATS ${setting.version}, and only 2.10 and later have sync_interval: always`;
 }
 
 /** Whether the real durability may be higher than the known one. */
@@ -150,14 +162,14 @@ function streamServers(
   { cluster }: StreamInfo,
   connectedName: string,
 ): Omit<ServerView, "syncs">[] {
-  const others = (cluster?.replicas ?? []).map(({ name, current, offline, active }) => {
+  const followers = (cluster?.replicas ?? []).map(({ name, current, offline, active }) => {
     // In an idle stream, a server that has exited stays `current`. One that was never heard from
     // has no `active` time.
-    const isAway = offline || active > AWAY_NANOSECONDS || !active && !current;
+    const isAway = offline || active > AWAY_AFTER_NS || !active && !current;
     return { name, state: isAway ? "away" : "follower" } as const;
   });
-  return [{ name: cluster?.leader || connectedName, state: "leader" } as const, ...others]
-    .sort((one, other) => one.name < other.name ? -1 : 1);
+  return [{ name: cluster?.leader || connectedName, state: "leader" } as const, ...followers]
+    .sort((varz, other) => varz.name < other.name ? -1 : 1);
 }
 
 function canSync(version: string): boolean {
@@ -175,12 +187,15 @@ export async function findFreeSpace(
     const bytes = await jetStream.admin.accountFreeBytes();
     return { bytes, refusal: "resource limits exceeded for account" };
   }
-  const answers = await queryMonitors(jetStream.server, monitors);
-  const free = [leader, ...replicas.map(({ name }) => name)].map((name) => {
-    const { config, stats } = answers.get(name)?.jetstream ?? {};
+  const varzByServer = await queryMonitors(jetStream.server, monitors);
+  const freeBytes = [leader, ...replicas.map(({ name }) => name)].map((name) => {
+    const { config, stats } = varzByServer.get(name)?.jetstream ?? {};
     return (config?.max_storage || Infinity) - (stats?.storage ?? 0);
   });
-  return { bytes: Math.min(...free) - MARGIN_BYTES, refusal: "insufficient resources" };
+  return {
+    bytes: Math.min(...freeBytes) - FREE_SPACE_MARGIN_BYTES,
+    refusal: "insufficient resources",
+  };
 }
 
 /** Returns the monitoring data of the servers in the cluster of `server`, by name. */
@@ -188,12 +203,12 @@ async function queryMonitors(
   server: ServerInfo | undefined,
   monitors: readonly Address[],
 ): Promise<Map<string, Varz>> {
-  const answers = new Map<string, Varz>();
+  const varzByServer = new Map<string, Varz>();
   for (const varz of await Promise.all(monitors.map(queryMonitor))) {
-    const isOwn = (varz?.cluster?.name ?? "") === (server?.cluster ?? "");
-    if (varz?.server_name !== undefined && isOwn) answers.set(varz.server_name, varz);
+    const isSameCluster = (varz?.cluster?.name ?? "") === (server?.cluster ?? "");
+    if (varz?.server_name !== undefined && isSameCluster) varzByServer.set(varz.server_name, varz);
   }
-  return answers;
+  return varzByServer;
 }
 
 /** Returns null if there is no such endpoint. Bypasses any proxy in the environment. */

@@ -44,20 +44,25 @@ import { entrySubject } from "./stream_config.ts";
 /** Every entry is published with this header, so a message without it is from another program. */
 const INDEX_HEADER = "Nats-Expected-Last-Sequence";
 
-/** The timeout of a call. A ping doesn't wait for a disk, and gets half of it. */
+/** The timeout of a call. A ping doesn't wait for a disk, so its timeout is half as long. */
 const CALL_TIMEOUT_MS: Millis = 2000;
 
 /**
  * The errors for a stream that doesn't end at the expected index. Since 2.12, the second occurs
  * while another append is in flight.
  */
-const CONFLICTS: readonly number[] = [
+const CONFLICT_CODES: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequence,
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
 ];
 
 /** The calls that change the store. */
-const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "delete", "putCheckpoint"]);
+const WRITE_CALL_TYPES: ReadonlySet<Call["type"]> = new Set([
+  "append",
+  "purge",
+  "delete",
+  "putCheckpoint",
+]);
 
 /** A connection to the servers, which fails over to another server when its own fails. */
 export class JetStream {
@@ -82,16 +87,17 @@ export class JetStream {
    * How far the server's count is ahead of the stream's last sequence number. NATS 2.10.27 also
    * counts publications that an account's limit refused.
    */
-  #skew = 0;
+  #sequenceSkew = 0;
   /** Functions that cancel the calls in flight. */
-  readonly #cancels = new Set<(outcome: StreamFailure) => void>();
+  readonly #cancelCallbacks = new Set<(outcome: StreamFailure) => void>();
 
-  readonly #forbidden = Promise.withResolvers<never>();
+  readonly #permissionDenied = Promise.withResolvers<never>();
 
   /**
    * Connects to any of the servers.
    *
-   * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
+   * @throws {UnusableStoreError | Error} with a one-line message. After a plain `Error`, a retry
+   * may succeed.
    */
   static async connect(location: NatsLocation): Promise<JetStream> {
     const link = await NatsLink.open(location);
@@ -125,7 +131,7 @@ export class JetStream {
       () => this.onProblem(),
     );
     this.#subject = entrySubject(location.name);
-    this.#forbidden.promise.catch(() => {}); // The caller may never await it.
+    this.#permissionDenied.promise.catch(() => {}); // The caller may never await it.
     this.#connection.subscribe(`$JS.EVENT.ADVISORY.STREAM.DELETED.${location.name}`, {
       callback: (error) => {
         if (error === null) this.#fencedTerm = this.#term;
@@ -136,7 +142,7 @@ export class JetStream {
 
   /** Rejects if the login turns out to be missing a permission. */
   get forbidden(): Promise<never> {
-    return this.#forbidden.promise;
+    return this.#permissionDenied.promise;
   }
 
   /**
@@ -166,17 +172,15 @@ export class JetStream {
     return (await this.admin.inspect()).stream;
   }
 
-  /** See {@linkcode StreamAdmin.create}. */
   create(): Promise<void> {
     return this.admin.create();
   }
 
-  /** See {@linkcode StreamAdmin.destroy}. */
   destroy(): Promise<void> {
     return this.admin.destroy();
   }
 
-  /** @throws {Unusable} if the login doesn't have the permission for {@linkcode answerPings}. */
+  /** @throws {UnusableStoreError} if the login lacks the permission for {@linkcode answerPings}. */
   requirePingAccess(): Promise<void> {
     return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
@@ -204,18 +208,21 @@ export class JetStream {
   /** Makes a call. Resolves with its outcome, or with a {@linkcode StreamFailure}. */
   perform(call: Call): Promise<unknown> {
     const { promise, resolve } = Promise.withResolvers<unknown>();
-    const timer = call.type === "pause" ? setTimeout(() => end(null), call.ms) : undefined;
-    const end = (outcome: unknown) => {
+    const timer = call.type === "pause" ? setTimeout(() => settle(null), call.ms) : undefined;
+    const settle = (outcome: unknown) => {
       clearTimeout(timer);
-      this.#cancels.delete(end);
+      this.#cancelCallbacks.delete(settle);
       resolve(outcome);
     };
-    this.#cancels.add(end);
+    this.#cancelCallbacks.add(settle);
     if (call.type === "pause") return promise.then(() => null);
-    (WRITES.has(call.type) ? this.#write(call) : this.#execute(call)).then(end, (error) => {
-      const isConflict = CONFLICTS.includes(apiErrorCode(error)!);
-      end(isConflict ? false : this.#toFailure(call, error));
-    });
+    (WRITE_CALL_TYPES.has(call.type) ? this.#write(call) : this.#execute(call)).then(
+      settle,
+      (error) => {
+        const isConflict = CONFLICT_CODES.includes(apiErrorCode(error)!);
+        settle(isConflict ? false : this.#toFailure(call, error));
+      },
+    );
     return promise;
   }
 
@@ -269,7 +276,7 @@ export class JetStream {
       case "bounds":
         return toBounds(await this.#manager.streams.info(name));
       case "purge":
-        // Below 2, older servers delete everything.
+        // Older servers purge everything if `seq` is below 2.
         if (call.before > 1) await this.#manager.streams.purge(name, { seq: call.before });
         return null;
       case "delete":
@@ -307,24 +314,29 @@ export class JetStream {
     if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
     if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
     if (entry.leader !== null) this.#term = entry.term;
-    this.#refuseFenced(entry);
+    this.#throwIfFenced(entry);
     // Don't set Nats-Msg-Id: 2.10 reports a retry as a duplicate while the first attempt is only
     // proposed. A purge keeps the stream's last sequence number, but not the subject's.
     const publish = (lastSequence: number) =>
       this.#client.publish(this.#subject, data, {
         expect: needsPrevious ? { lastSequence, lastSubjectSequence: last } : { lastSequence },
       });
-    const expected = needsPrevious ? last + this.#skew : last;
+    const expected = needsPrevious ? last + this.#sequenceSkew : last;
     let seq: number;
     try {
       ({ seq } = await publish(expected));
     } catch (error) {
-      const counted = Number(/wrong last sequence: (\d+)/.exec((error as Error).message)?.[1]);
-      if (!(counted >= last) || counted === expected || !await this.#endsAt(last)) throw error;
-      this.#skew = counted - last;
-      ({ seq } = await publish(counted));
+      const serverLastSequence = Number(
+        /wrong last sequence: (\d+)/.exec((error as Error).message)?.[1],
+      );
+      if (
+        !(serverLastSequence >= last) || serverLastSequence === expected ||
+        !await this.#endsAt(last)
+      ) throw error;
+      this.#sequenceSkew = serverLastSequence - last;
+      ({ seq } = await publish(serverLastSequence));
     }
-    this.#refuseFenced(entry);
+    this.#throwIfFenced(entry);
     return seq === entry.index;
   }
 
@@ -338,7 +350,7 @@ export class JetStream {
    * A term ends when its stream is deleted, because a restored stream may end exactly where a
    * deposed leader expects.
    */
-  #refuseFenced({ term }: Entry): void {
+  #throwIfFenced({ term }: Entry): void {
     if (term !== this.#fencedTerm) return;
     throw new MissingFailure(`the stream ${this.#location.name} has been deleted`);
   }
@@ -378,13 +390,13 @@ export class JetStream {
       if (status.type === "reconnect") this.admin.markStale("stream");
       if (status.type === "error" && status.error instanceof errors.PermissionViolationError) {
         if (isOptionalSubject(status.error.subject)) continue;
-        this.#forbidden.reject(new UnusableStoreError(describeNatsError(status.error)));
+        this.#permissionDenied.reject(new UnusableStoreError(describeNatsError(status.error)));
       }
     }
   }
 
   #cancelAll(reason: string): void {
-    for (const cancel of [...this.#cancels]) cancel(new StreamFailure(reason));
+    for (const cancel of [...this.#cancelCallbacks]) cancel(new StreamFailure(reason));
   }
 }
 
@@ -398,7 +410,7 @@ function toEntry({ seq, data, header }: StoredMsg): Entry | Unreadable {
     const entry = decodeEntry(new Uint8Array(data));
     if (entry.index === seq) return entry;
   } catch {
-    // The header shows whether it ever was an entry.
+    // Fall through: the header distinguishes a damaged entry from another program's message.
   }
   return header.has(INDEX_HEADER) ? "damaged" : "foreign";
 }
@@ -409,16 +421,21 @@ function toBounds({ created, state }: StreamInfo): Bounds {
     first,
     last,
     holes: messages === 0 ? 0 : last - first + 1 - messages,
-    // The server that restores a stream keeps its original date. Its replicas date it to the restore.
+    // The server that restores a stream keeps its original creation time, but its replicas use the
+    // time of the restore.
     isRestored: messages > 0 && Date.parse(created) > Date.parse(state.last_ts),
   };
 }
 
 /** Decodes a copy, because the library may reuse its buffers. */
-function decodeCopy<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T {
+function decodeCopy<T>(
+  description: string,
+  decode: (bytes: Uint8Array) => T,
+  bytes: Uint8Array,
+): T {
   try {
     return decode(new Uint8Array(bytes));
   } catch {
-    throw new Error(`${what} is damaged, or was written by another program`);
+    throw new Error(`${description} is damaged, or was written by another program`);
   }
 }

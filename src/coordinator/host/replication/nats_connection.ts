@@ -1,4 +1,7 @@
-/** A connection to any usable NATS server of a store, with a diagnosis whenever there is none. */
+/**
+ * A connection to any usable NATS server of a store. While no server is usable, the connection
+ * diagnoses why.
+ */
 
 import { X509Certificate } from "node:crypto";
 import { isIP, Socket } from "node:net";
@@ -53,7 +56,7 @@ Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?
 const silentPorts = new Set<string>();
 
 /** Nothing answers at a server's address. The message is the bare reason, such as "timeout". */
-class Unreachable extends Error {}
+class UnreachableError extends Error {}
 
 /** A connection that fails over to another server when its own fails or is unsuitable. */
 export class NatsLink {
@@ -64,14 +67,15 @@ export class NatsLink {
   readonly #closing = new AbortController();
   #isConnected = true;
   /** Counts disconnects and reconnects, so that a stale diagnosis can be discarded. */
-  #changes = 0;
+  #statusChangeCount = 0;
   #problem: string | null = null;
   #isRecovering = false;
 
   /**
    * Connects to a usable server.
    *
-   * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
+   * @throws {UnusableStoreError | Error} with a one-line message. After a plain `Error`, a retry
+   * may succeed.
    */
   static async open(location: NatsLocation): Promise<NatsLink> {
     const dialer = new Dialer(location, await readCredentials(location));
@@ -98,7 +102,7 @@ export class NatsLink {
     for await (const { type } of this.connection.status()) {
       if (type !== "disconnect" && type !== "reconnect") continue;
       this.#isConnected = type === "reconnect";
-      this.#changes++;
+      this.#statusChangeCount++;
       if (this.#isConnected) void this.#checkServer();
       else if (!this.#isRecovering) void this.#diagnoseUntilConnected();
     }
@@ -109,13 +113,13 @@ export class NatsLink {
    * login.
    */
   async #checkServer(): Promise<void> {
-    const changes = this.#changes;
-    const unsuitable = await checkServer(this.connection).then(() => null, (error) => error);
-    if (changes !== this.#changes) return;
-    this.#setProblem(unsuitable instanceof UnusableStoreError ? unsuitable.message : null);
+    const statusChangeCount = this.#statusChangeCount;
+    const checkError = await checkServer(this.connection).then(() => null, (error) => error);
+    if (statusChangeCount !== this.#statusChangeCount) return;
+    this.#setProblem(checkError instanceof UnusableStoreError ? checkError.message : null);
     if (this.#problem === null) return;
     await pause(DIAGNOSIS_INTERVAL_MS, this.#closing.signal);
-    if (changes === this.#changes && !this.#closing.signal.aborted) {
+    if (statusChangeCount === this.#statusChangeCount && !this.#closing.signal.aborted) {
       await this.connection.reconnect();
     }
   }
@@ -130,9 +134,9 @@ export class NatsLink {
     for (;;) {
       await pause(DIAGNOSIS_INTERVAL_MS, signal);
       if (signal.aborted || this.#isConnected) break;
-      const changes = this.#changes;
+      const statusChangeCount = this.#statusChangeCount;
       const problem = await this.#dialer.diagnose();
-      if (changes === this.#changes) this.#setProblem(problem);
+      if (statusChangeCount === this.#statusChangeCount) this.#setProblem(problem);
     }
     this.#isRecovering = false;
   }
@@ -156,7 +160,7 @@ class Dialer {
     const options = {
       ...credentials.tls,
       handshakeFirst: location.isTlsFirst === true,
-      checkServerIdentity: identityCheck(location),
+      checkServerIdentity: createIdentityCheck(location),
     };
     this.#tls = options;
   }
@@ -165,7 +169,7 @@ class Dialer {
    * Returns a connection that can fail over to all configured servers and to those that the cluster
    * announces.
    *
-   * @throws {Unusable | Error} as {@linkcode NatsLink.open}.
+   * @throws {UnusableStoreError | Error} as {@linkcode NatsLink.open}.
    */
   async connect(): Promise<NatsConnection> {
     const { servers } = this.#location;
@@ -173,11 +177,11 @@ class Dialer {
     if (connection.info?.cluster) {
       await connection.close();
       connection = await this.#dial(address, true).catch((error) => {
-        throw summarize([address], [error], servers.length);
+        throw combineFailures([address], [error], servers.length);
       });
     }
-    const announced = connection.getServers().map(({ listen }) => listen);
-    connection.setServers([...new Set([...announced, ...servers.map(formatAddress)])]);
+    const announcedServers = connection.getServers().map(({ listen }) => listen);
+    connection.setServers([...new Set([...announcedServers, ...servers.map(formatAddress)])]);
     return connection;
   }
 
@@ -194,7 +198,7 @@ class Dialer {
         failures[index] = error as Error;
       }
     }
-    throw summarize(servers, failures, servers.length);
+    throw combineFailures(servers, failures, servers.length);
   }
 
   /**
@@ -202,36 +206,36 @@ class Dialer {
    * server is reachable.
    */
   async diagnose(): Promise<string | null> {
-    let unreadable: string | null = null;
+    let readError: string | null = null;
     try {
       this.#credentials = await readCredentials(this.#location);
       Object.assign(this.#tls, this.#credentials.tls);
     } catch (error) {
-      unreadable = (error as Error).message; // The old login may still work.
+      readError = (error as Error).message; // The old login may still work.
     }
     try {
       const [connection] = await this.#dialAny();
       await connection.close();
       return null;
     } catch (error) {
-      if (error instanceof Unreachable) return null;
-      return (error as Error).message + (unreadable === null ? "" : `; ${unreadable}`);
+      if (error instanceof UnreachableError) return null;
+      return (error as Error).message + (readError === null ? "" : `; ${readError}`);
     }
   }
 
   /**
-   * @param discovers Whether to use the servers that this one announces. After a refusal, the
-   * library then tries those too, and reports only the last failure.
+   * @param usesDiscovery Whether to also use the servers that this one announces. If this one
+   * refuses, the library then tries those too, and reports only the last failure.
    */
-  async #dial(address: Address, discovers: boolean): Promise<NatsConnection> {
+  async #dial(address: Address, usesDiscovery: boolean): Promise<NatsConnection> {
     const server = formatAddress(address);
-    const finding = silentPorts.has(server) ? await this.#probe(address) : null;
-    if (finding !== null) throw finding;
+    const probeResult = silentPorts.has(server) ? await this.#probe(address) : null;
+    if (probeResult !== null) throw probeResult;
     const { isTls, isTlsFirst } = this.#location;
     const hasTls = isTls || isTlsFirst || Object.keys(this.#credentials.tls).length > 0;
     const connection = await connect({
       servers: [server],
-      ignoreClusterUpdates: !discovers,
+      ignoreClusterUpdates: !usesDiscovery,
       name: "mpcomm coordinator",
       authenticator: (nonce) => this.#credentials.authenticator(nonce),
       ...(hasTls ? { tls: this.#tls } : {}),
@@ -253,20 +257,22 @@ class Dialer {
       return connection;
     } catch (error) {
       await connection.close();
-      throw error instanceof UnusableStoreError ? error : new Unreachable((error as Error).message);
+      throw error instanceof UnusableStoreError
+        ? error
+        : new UnreachableError((error as Error).message);
     }
   }
 
   /** Returns null if the probe finds no problem. */
   async #probe(address: Address): Promise<Error | null> {
-    const finding = await probe(address, this.#location.isTlsFirst === true, this.#credentials);
-    if (finding.type === "nats") silentPorts.delete(formatAddress(address));
+    const probeResult = await probe(address, this.#location.isTlsFirst === true, this.#credentials);
+    if (probeResult.type === "nats") silentPorts.delete(formatAddress(address));
     else silentPorts.add(formatAddress(address));
-    return this.#explainFinding(finding);
+    return this.#explainProbeResult(probeResult);
   }
 
-  #explainFinding(finding: ProbeResult): Error | null {
-    switch (finding.type) {
+  #explainProbeResult(probeResult: ProbeResult): Error | null {
+    switch (probeResult.type) {
       case "nats":
         return null;
       case "tlsFirst":
@@ -278,14 +284,14 @@ class Dialer {
           "the server doesn't expect the TLS handshake first (handshake_first): unset NATS_TLS_FIRST",
         );
       case "otherProgram":
-        return notNats();
+        return notNatsError();
       case "silent":
         return new Error(
           "the port accepts connections but sends no NATS greeting: the server is stalled, or " +
             "it is another program",
         );
       case "failed":
-        return this.#explain(finding.error);
+        return this.#explain(probeResult.error);
     }
   }
 
@@ -301,19 +307,21 @@ class Dialer {
     if (error instanceof errors.ProtocolError || error instanceof errors.AuthorizationError) {
       return new Error(`the server refuses the connection (${reason})`);
     }
-    if (error instanceof SyntaxError || /unexpected response/.test(reason)) return notNats();
+    if (error instanceof SyntaxError || /unexpected response/.test(reason)) return notNatsError();
     if (/server does not support 'tls'/.test(reason)) {
       return new UnusableStoreError(
         "TLS fails: the server doesn't offer it, but tls://, NATS_CA or NATS_CERT asks for it",
       );
     }
     if (isTlsAlert(error) && /Certificate|UnknownCA|AccessDenied/.test(reason)) {
-      return certificateRejected(this.#credentials.tls.cert, reason);
+      return certificateRejectedError(this.#credentials.tls.cert, reason);
     }
     const isTls = isTlsAlert(error) || /certificate|\btls\b|UnknownIssuer/i.test(reason);
     // A server that exits during the handshake counts as unreachable, like one that exits before
     // it.
-    if (!isTls || /socket disconnected|handshake eof/.test(reason)) return new Unreachable(reason);
+    if (!isTls || /socket disconnected|handshake eof/.test(reason)) {
+      return new UnreachableError(reason);
+    }
     // Deno gives this message for an unknown authority, but also for a certificate that has expired or
     // isn't valid yet, as when the clock is behind after a boot.
     if (/unable to verify the first certificate/.test(reason)) {
@@ -333,28 +341,28 @@ function isUnexplainedClose({ message }: Error): boolean {
   return /node provided an undefined error/.test(message);
 }
 
-function notNats(): Error {
+function notNatsError(): Error {
   return new Error("the program at this port isn't a NATS server, or this isn't its client port");
 }
 
-function certificateRejected(cert: string | undefined, alert: string): UnusableStoreError {
+function certificateRejectedError(cert: string | undefined, alert: string): UnusableStoreError {
   if (cert === undefined) {
     return new UnusableStoreError(
       "TLS fails: the server requires a client certificate: set NATS_CERT and NATS_KEY",
     );
   }
   const { validFrom, validTo } = new X509Certificate(cert);
-  const rejected = "TLS fails: the server rejects the client certificate in NATS_CERT";
+  const prefix = "TLS fails: the server rejects the client certificate in NATS_CERT";
   if (Date.parse(validTo) < Date.now()) {
-    return new UnusableStoreError(`${rejected}: it expired on ${validTo}`);
+    return new UnusableStoreError(`${prefix}: it expired on ${validTo}`);
   }
   if (Date.parse(validFrom) > Date.now()) {
-    return new UnusableStoreError(`${rejected}: it isn't valid before ${validFrom}`, {
+    return new UnusableStoreError(`${prefix}: it isn't valid before ${validFrom}`, {
       cause: new TransientError(alert),
     });
   }
   return new UnusableStoreError(
-    `${rejected} (${alert}): it must be for clients, and from its ca_file`,
+    `${prefix} (${alert}): it must be for clients, and from its ca_file`,
   );
 }
 
@@ -362,19 +370,19 @@ function certificateRejected(cert: string | undefined, alert: string): UnusableS
  * Combines the failures of these servers into one error. It is permanent only if at least half of
  * the configured servers refuse, since the others may not have started yet.
  */
-function summarize(
+function combineFailures(
   servers: readonly Address[],
   failures: readonly Error[],
   configuredCount: number,
 ): Error {
-  const reachable = failures.filter((failure) => !(failure instanceof Unreachable));
+  const reachable = failures.filter((failure) => !(failure instanceof UnreachableError));
   if (reachable.length === 0) {
     const reasons = new Set(failures.map(({ message }) => message));
-    return new Unreachable(`no NATS server answers (${[...reasons].join(", ")})`);
+    return new UnreachableError(`no NATS server answers (${[...reasons].join(", ")})`);
   }
   const byReason = Map.groupBy(servers, (_, index) => {
     const failure = failures[index]!;
-    return failure instanceof Unreachable ? `no answer (${failure.message})` : failure.message;
+    return failure instanceof UnreachableError ? `no answer (${failure.message})` : failure.message;
   });
   const message = [...byReason].map(([reason, group]) =>
     byReason.size === 1 ? reason : `${group.map(formatAddress).join(", ")}: ${reason}`
@@ -385,7 +393,7 @@ function summarize(
 }
 
 /**
- * @throws {Unusable} if the store can't be used through this connection's server.
+ * @throws {UnusableStoreError} if the store can't be used through this connection's server.
  * @throws {Error} if the connection fails.
  */
 async function checkServer(connection: NatsConnection): Promise<void> {
@@ -421,12 +429,12 @@ async function forwardsToJetStream(connection: NatsConnection): Promise<boolean>
  * The library checks the certificate of a server with an IP address against "localhost". This check
  * accepts any of the configured addresses instead.
  */
-function identityCheck({ servers }: NatsLocation) {
+function createIdentityCheck({ servers }: NatsLocation) {
   const hosts = servers.map(({ host }) => host);
   return (name: string, certificate: PeerCertificate): Error | undefined => {
     const names = hosts.filter((host) => host === name || name === "localhost" && isIP(host) !== 0);
     const failures = (names.length > 0 ? names : [name])
-      .map((one) => checkServerIdentity(one, certificate));
+      .map((candidate) => checkServerIdentity(candidate, certificate));
     return failures.includes(undefined) ? undefined : failures[0];
   };
 }

@@ -17,7 +17,9 @@ export function apiErrorCode(error: unknown): number | undefined {
 /** Whether the servers have JetStream, but the login's account doesn't. */
 export function isAccountWithoutJetStream(error: unknown): boolean {
   return [error, (error as Error).cause]
-    .some((one) => apiErrorCode(one) === JetStreamApiCodes.JetStreamNotEnabledForAccount);
+    .some((candidate) =>
+      apiErrorCode(candidate) === JetStreamApiCodes.JetStreamNotEnabledForAccount
+    );
 }
 
 /** Whether a write was refused because of a server, account or stream limit. */
@@ -29,12 +31,12 @@ export function isFull(error: unknown): boolean {
 /** Returns the permission violation that caused an error, if any. */
 export function findPermissionError(error: unknown): PermissionViolationError | undefined {
   return [error, (error as Error).cause]
-    .find((one) => one instanceof errors.PermissionViolationError);
+    .find((candidate) => candidate instanceof errors.PermissionViolationError);
 }
 
 /**
- * Describes an error for the user. The library claims that JetStream isn't enabled whenever a
- * request has no responder.
+ * Describes an error for the user. The library's own text misleads: it claims that JetStream isn't
+ * enabled whenever a request has no responder.
  */
 export function describeNatsError(error: unknown): string {
   if (error instanceof errors.TimeoutError) return "the servers don't answer";

@@ -46,20 +46,20 @@ export interface Credentials {
   whyRefused(): string;
 }
 
-/** A bundle of all public authorities has about 220 kB. */
-const FILE_MAX_BYTES = 4 * 1024 * 1024;
+/** Generous: a bundle of all public certificate authorities is about 220 kB. */
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
-const JWT = /\beyJ[\w-]+\.([\w-]+)\.[\w-]+/;
-const SEED = /\bS[A-Z2-7]{57}\b/;
-const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g;
+const JWT_PATTERN = /\beyJ[\w-]+\.([\w-]+)\.[\w-]+/;
+const SEED_PATTERN = /\bS[A-Z2-7]{57}\b/;
+const PEM_BLOCK_PATTERN = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g;
 
 /** The contents of pipes, which can be read only once. */
-const pipes = new Map<string, Uint8Array>();
+const pipeContents = new Map<string, Uint8Array>();
 
 /**
  * Reads the files on every call, so that renewed credentials take effect.
  *
- * @throws {Unusable} naming the variable and the cause.
+ * @throws {UnusableStoreError} naming the variable and the cause.
  */
 export async function readCredentials(login: NatsLogin): Promise<Credentials> {
   const files: Partial<Record<FileVariable, LoginFile>> = {};
@@ -76,20 +76,23 @@ export async function readCredentials(login: NatsLogin): Promise<Credentials> {
     seed && (jwt ? jwtAuthenticator(jwt.text, seed) : nkeyAuthenticator(seed)),
     token && tokenAuthenticator(token),
     user && usernamePasswordAuthenticator(user, pass),
-  ].filter((one) => typeof one === "function");
+  ].filter((authenticate) => typeof authenticate === "function");
   const tls = {
     ...(files.NATS_CA && { ca: files.NATS_CA.certificates().join("") }),
     ...clientCertificate(files.NATS_CERT, files.NATS_KEY),
   };
   return {
-    authenticator: (nonce) => Object.assign({}, ...authenticators.map((one) => one(nonce))),
+    authenticator: (nonce) =>
+      Object.assign({}, ...authenticators.map((authenticate) => authenticate(nonce))),
     tls,
     whyRefused() {
-      if (jwt) return `the server refuses the login in NATS_CREDS: ${whyJwtRefused(jwt)}`;
+      if (jwt) return `the server refuses the login in NATS_CREDS: ${describeJwtRefusal(jwt)}`;
       if (seed) return "the server refuses the login with the nkey in NATS_NKEY";
       if (user || token) return "the server refuses the user, password or token";
-      const unmapped = tls.cert ? " doesn't take the certificate in NATS_CERT for a user, and" : "";
-      return `the server${unmapped} refuses a connection without a login: set NATS_USER and ` +
+      const certificateNote = tls.cert
+        ? " doesn't take the certificate in NATS_CERT for a user, and"
+        : "";
+      return `the server${certificateNote} refuses a connection without a login: set NATS_USER and ` +
         "NATS_PASSWORD, NATS_TOKEN, NATS_CREDS or NATS_NKEY";
     },
   };
@@ -102,11 +105,11 @@ interface Jwt {
   readonly nbf?: number | undefined;
 }
 
-function whyJwtRefused({ exp, nbf }: Jwt): string {
-  const date = (seconds: number) => new Date(seconds * 1000).toJSON();
+function describeJwtRefusal({ exp, nbf }: Jwt): string {
+  const formatDate = (seconds: number) => new Date(seconds * 1000).toJSON();
   const now = Date.now() / 1000;
-  if (exp && exp <= now) return `its JWT expired at ${date(exp)}`;
-  if (nbf && nbf > now) return `its JWT isn't valid before ${date(nbf)}`;
+  if (exp && exp <= now) return `its JWT expired at ${formatDate(exp)}`;
+  if (nbf && nbf > now) return `its JWT isn't valid before ${formatDate(nbf)}`;
   return "the user is revoked, the account is unknown or has expired, or the seed is another user's";
 }
 
@@ -124,17 +127,20 @@ function clientCertificate(certFile: LoginFile | undefined, keyFile: LoginFile |
     throw new UnusableStoreError("NATS_CERT is set, but NATS_KEY isn't");
   }
   const key = (keyFile ?? certFile).privateKey();
-  const own = chain.find((pem) => new X509Certificate(pem).checkPrivateKey(key.object));
-  if (own === undefined) {
+  const leafCertificate = chain.find((pem) => new X509Certificate(pem).checkPrivateKey(key.object));
+  if (leafCertificate === undefined) {
     throw (keyFile ?? certFile).error("the key doesn't belong to the certificate in NATS_CERT");
   }
   // TLS requires the client's own certificate to come first.
-  return { cert: [own, ...chain.filter((pem) => pem !== own)].join(""), key: key.pem };
+  return {
+    cert: [leafCertificate, ...chain.filter((pem) => pem !== leafCertificate)].join(""),
+    key: key.pem,
+  };
 }
 
 /**
- * One file of a login. Its methods throw an {@linkcode Unusable} if it doesn't have the expected
- * contents.
+ * One file of a login. Its methods throw an {@linkcode UnusableStoreError} if the file doesn't have
+ * the expected contents.
  */
 export class LoginFile {
   readonly #source: string;
@@ -143,8 +149,10 @@ export class LoginFile {
   static async read(variable: FileVariable, path: string): Promise<LoginFile> {
     let bytes: Uint8Array | null;
     try {
-      bytes = pipes.get(path) ?? await readBoundedFile(path, FILE_MAX_BYTES);
-      if (bytes !== null && !pipes.has(path) && !await isRegularFile(path)) pipes.set(path, bytes);
+      bytes = pipeContents.get(path) ?? await readBoundedFile(path, MAX_FILE_BYTES);
+      if (bytes !== null && !pipeContents.has(path) && !await isRegularFile(path)) {
+        pipeContents.set(path, bytes);
+      }
     } catch (error) {
       // The variable may hold the secret itself rather than a path, so don't show it or Deno's
       // error message.
@@ -158,7 +166,7 @@ export class LoginFile {
     }
     const source = `${variable}: ${path}`;
     if (bytes === null) {
-      throw new UnusableStoreError(`${source}: longer than ${FILE_MAX_BYTES} bytes`);
+      throw new UnusableStoreError(`${source}: longer than ${MAX_FILE_BYTES} bytes`);
     }
     try {
       return new LoginFile(source, decodeText(bytes));
@@ -190,9 +198,9 @@ export class LoginFile {
   }
 
   jwt(): Jwt {
-    const [text, payload] = JWT.exec(this.#text) ?? [];
+    const [text, payload] = JWT_PATTERN.exec(this.#text) ?? [];
     if (text === undefined) {
-      const hint = SEED.test(this.#text) ? "; a seed alone goes in NATS_NKEY" : "";
+      const hint = SEED_PATTERN.test(this.#text) ? "; a seed alone goes in NATS_NKEY" : "";
       throw this.error(`no user JWT: expected a .creds file${hint}`);
     }
     try {
@@ -204,7 +212,7 @@ export class LoginFile {
   }
 
   seed(): Uint8Array {
-    const [text] = SEED.exec(this.#text) ?? [];
+    const [text] = SEED_PATTERN.exec(this.#text) ?? [];
     if (text === undefined) {
       const hint = /\bU[A-Z2-7]{55}\b/.test(this.#text) ? ", not the public key" : "";
       throw this.error(`no nkey seed: expected 58 characters that begin with SU${hint}`);
@@ -221,11 +229,11 @@ export class LoginFile {
 
   /** Whether the file has a PEM block whose label ends with `label`. */
   has(label: string): boolean {
-    return this.#blocks(label).length > 0;
+    return this.#pemBlocks(label).length > 0;
   }
 
   certificates(): string[] {
-    const blocks = this.#blocks("CERTIFICATE");
+    const blocks = this.#pemBlocks("CERTIFICATE");
     if (blocks.length === 0) {
       const hint = this.has("PRIVATE KEY") ? ", only a private key" : "";
       throw this.error(`no complete certificate in PEM format${hint}`);
@@ -239,7 +247,7 @@ export class LoginFile {
   }
 
   privateKey(): { readonly pem: string; readonly object: KeyObject } {
-    const [pem] = this.#blocks("PRIVATE KEY");
+    const [pem] = this.#pemBlocks("PRIVATE KEY");
     if (pem === undefined) {
       const hint = this.has("CERTIFICATE") ? ", only a certificate" : "";
       throw this.error(`no complete private key in PEM format${hint}`);
@@ -258,8 +266,8 @@ export class LoginFile {
    * Returns the PEM blocks whose label ends with `label`, with normalized line ends and no
    * indentation.
    */
-  #blocks(label: string): string[] {
-    return [...this.#text.matchAll(PEM_BLOCK)]
+  #pemBlocks(label: string): string[] {
+    return [...this.#text.matchAll(PEM_BLOCK_PATTERN)]
       .filter(([, name]) => name!.endsWith(label))
       .map(([, name, body]) => {
         const lines = body!.replace(/\s/g, "").match(/.{1,64}/g) ?? [];

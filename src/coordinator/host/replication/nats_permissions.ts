@@ -19,9 +19,9 @@ const REPLY_WAIT_MS: Millis = 500;
  */
 const REQUEST_TIMEOUT_MS: Millis = 30_000;
 
-/** @throws {Unusable} if the login may not create and write a group's store. */
+/** @throws {UnusableStoreError} if the login may not create and write a group's store. */
 export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
-  await requirePublishing(connection, [
+  await requirePublishAccess(connection, [
     ...PARTS.map((part) => `$JS.API.STREAM.CREATE.${streamName(group, part)}`),
     entrySubject(group),
     `$KV.${group}.checkpoint`,
@@ -29,16 +29,16 @@ export async function requireWriteAccess(connection: NatsConnection, group: stri
   ]);
 }
 
-/** @throws {Unusable} if the login may not delete both parts of a group's store. */
+/** @throws {UnusableStoreError} if the login may not delete both parts of a group's store. */
 export async function requireDeleteAccess(
   connection: NatsConnection,
   group: string,
 ): Promise<void> {
   const subjects = PARTS.map((part) => `$JS.API.STREAM.DELETE.${streamName(group, part)}`);
-  await requirePublishing(connection, subjects);
+  await requirePublishAccess(connection, subjects);
 }
 
-/** @throws {Unusable} if the login may not subscribe to the subject. */
+/** @throws {UnusableStoreError} if the login may not subscribe to the subject. */
 export async function requireSubscribing(
   connection: NatsConnection,
   subject: string,
@@ -52,8 +52,11 @@ export async function requireSubscribing(
   throwIfForbidden(failures);
 }
 
-/** The API rejects a body that isn't JSON, and a stream rejects a message that expects another stream. */
-async function requirePublishing(
+/**
+ * Sends a harmless request to each subject: the API rejects a body that isn't JSON, and a stream
+ * rejects a message that is addressed to another stream.
+ */
+async function requirePublishAccess(
   connection: NatsConnection,
   subjects: readonly string[],
 ): Promise<void> {

@@ -18,9 +18,9 @@ const STEP_TIMEOUT_MS: Millis = 1000;
 export type ProbeResult =
   /** A NATS server that greets as the client expects. */
   | { readonly type: "nats" }
-  /** A server that greets only after a TLS handshake, while the client expects the reverse. */
+  /** The server greets only after a TLS handshake, but the client expects the greeting first. */
   | { readonly type: "tlsFirst" }
-  /** A server that greets before TLS, while the client expects the reverse. */
+  /** The server greets first, but the client starts with the TLS handshake. */
   | { readonly type: "greetsFirst" }
   | { readonly type: "otherProgram" }
   /** The port accepts connections but sends nothing. */
@@ -37,36 +37,38 @@ export async function probe(
   { tls }: Credentials,
 ): Promise<ProbeResult> {
   using sockets = new DisposableStack();
-  const keep = (socket: Socket) => sockets.adopt(socket, () => socket.destroy());
-  const open = () => keep(connectTcp(address.port, address.host));
+  const track = (socket: Socket) => sockets.adopt(socket, () => socket.destroy());
+  const openSocket = () => track(connectTcp(address.port, address.host));
   const servername = isIP(address.host) === 0 ? address.host : "";
-  const secure = (socket: Socket) =>
-    keep(connectTls({ ...tls, socket, servername, rejectUnauthorized: false }));
+  const upgradeToTls = (socket: Socket) =>
+    track(connectTls({ ...tls, socket, servername, rejectUnauthorized: false }));
 
-  const plain = open();
-  const greeting = await readReply(plain);
+  const tcpSocket = openSocket();
+  const greeting = await readReply(tcpSocket);
   if (greeting instanceof Error) return { type: "failed", error: greeting };
-  if (plain.connecting) return { type: "failed", error: new Error("timeout") };
+  if (tcpSocket.connecting) return { type: "failed", error: new Error("timeout") };
   if (greeting !== null) {
     if (!isGreeting(greeting)) return { type: "otherProgram" };
     if (isTlsFirst) return { type: "greetsFirst" };
     if (!/"tls_verify":\s*true/.test(greeting)) return { type: "nats" };
     // In TLS 1.3, the server rejects a client certificate only after the client has finished its
     // handshake.
-    const secured = secure(plain);
-    secured.write("PING\r\n");
-    const reply = await readReply(secured);
+    const tlsSocket = upgradeToTls(tcpSocket);
+    tlsSocket.write("PING\r\n");
+    const reply = await readReply(tlsSocket);
     return reply instanceof Error ? { type: "failed", error: reply } : { type: "nats" };
   }
-  const lateGreeting = readReply(plain, 2 * STEP_TIMEOUT_MS);
-  const reply = await readReply(secure(open()));
+  const lateGreeting = readReply(tcpSocket, 2 * STEP_TIMEOUT_MS);
+  const reply = await readReply(upgradeToTls(openSocket()));
   if (reply === null) return { type: "silent" };
   if (reply instanceof Error) {
     if (isTlsAlert(reply) && !isTlsFirst) return { type: "tlsFirst" };
     if (!isNotTls(reply)) return { type: "failed", error: reply };
     // Either a stalled server has resumed, or a program such as a web server has answered the handshake.
-    const late = await lateGreeting;
-    return { type: typeof late === "string" && isGreeting(late) ? "nats" : "otherProgram" };
+    const lateReply = await lateGreeting;
+    return {
+      type: typeof lateReply === "string" && isGreeting(lateReply) ? "nats" : "otherProgram",
+    };
   }
   if (!isGreeting(reply)) return { type: "otherProgram" };
   return { type: isTlsFirst ? "nats" : "tlsFirst" };

@@ -27,13 +27,13 @@ export interface RelayOptions {
  * Relays until either side closes or the signal aborts. A client that has half-closed its
  * connection still gets its replies.
  *
- * @param first The frames that the client has sent so far.
- * @throws {Error} with a one-line message if the leader can't be reached. Nothing has been relayed
- * then.
+ * @param initialFrames The frames that the client has sent so far.
+ * @throws {Error} with a one-line message if the leader can't be reached. In that case nothing has
+ * been relayed.
  */
 export async function relay(
   client: TcpConnection,
-  first: Uint8Array,
+  initialFrames: Uint8Array,
   address: Address,
   { authenticator, signal, localAddresses }: RelayOptions,
 ): Promise<void> {
@@ -44,22 +44,23 @@ export async function relay(
   });
   const localAddress = formatAddress(leader.local);
   localAddresses.add(localAddress);
-  const stop = () => {
+  const closeLeader = () => {
     localAddresses.delete(localAddress);
     leader.close();
   };
-  signal.addEventListener("abort", stop);
-  if (signal.aborted) stop();
-  if (peekReceive(client, first) === null) await relayRequests(client, first, leader, stop);
-  else await relayDeliveries(client, first, leader);
-  signal.removeEventListener("abort", stop);
-  stop();
+  signal.addEventListener("abort", closeLeader);
+  if (signal.aborted) closeLeader();
+  if (peekReceive(client, initialFrames) === null) {
+    await relayRequests(client, initialFrames, leader, closeLeader);
+  } else await relayDeliveries(client, initialFrames, leader);
+  signal.removeEventListener("abort", closeLeader);
+  closeLeader();
 }
 
 /** Copies frames in both directions until either side closes. */
 async function relayDeliveries(
   client: TcpConnection,
-  first: Uint8Array,
+  initialFrames: Uint8Array,
   leader: TcpConnection,
 ): Promise<void> {
   const copy = async (from: TcpConnection, to: TcpConnection) => {
@@ -68,48 +69,47 @@ async function relayDeliveries(
       if (frames === undefined || !await to.sendFrame(frames)) return await to.finish();
     }
   };
-  void leader.sendFrame(first);
+  void leader.sendFrame(initialFrames);
   await Promise.all([copy(client, leader), copy(leader, client)]);
 }
 
-/** @param stop Closes the connection to the leader. */
 async function relayRequests(
   client: TcpConnection,
-  first: Uint8Array,
+  initialFrames: Uint8Array,
   leader: TcpConnection,
-  stop: () => void,
+  closeLeader: () => void,
 ): Promise<void> {
-  let unanswered = 0;
+  let unansweredCount = 0;
   let isSending = true;
   const forwardRequests = async () => {
-    const msend = new MsendReader();
+    const msendReader = new MsendReader();
     for (
-      let frames: Uint8Array | undefined = first;
+      let frames: Uint8Array | undefined = initialFrames;
       frames;
       frames = await client.receiveFrames()
     ) {
       let sent = Promise.resolve(true);
       for (const body of splitFrames(frames)) {
-        const isPlainMsend = msend.read(body, 0, body.length) !== null;
+        const isPlainMsend = msendReader.read(body, 0, body.length) !== null;
         const forwarded = isPlainMsend ? body : withObservedHost(body, client);
         if (forwarded === null) break;
-        unanswered++;
+        unansweredCount++;
         sent = leader.sendFrame(frameBody(forwarded));
       }
       if (!await sent) return;
     }
     isSending = false;
-    if (unanswered === 0 || !client.isClosedByPeer) stop();
+    if (unansweredCount === 0 || !client.isClosedByPeer) closeLeader();
   };
-  const sending = forwardRequests();
-  while (isSending || unanswered > 0) {
+  const forwarding = forwardRequests();
+  while (isSending || unansweredCount > 0) {
     const frames = await leader.receiveFrames();
     if (frames === undefined || !await client.sendFrame(frames)) break;
-    unanswered -= splitFrames(frames).length;
+    unansweredCount -= splitFrames(frames).length;
   }
-  stop();
+  closeLeader();
   await client.finish();
-  await sending;
+  await forwarding;
 }
 
 /**

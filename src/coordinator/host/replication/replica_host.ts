@@ -54,7 +54,7 @@ export interface ReplicaHostOptions {
   readonly acknowledgement: Acknowledgement;
   /** Maps the listening address to the one at which other coordinators reach this one. */
   readonly advertise: (listening: Address) => Address;
-  /** Authenticates peers. By default all are admitted. */
+  /** Authenticates peers. By default every peer is accepted. */
   readonly authenticator?: Authenticator | undefined;
   readonly onEvent: (event: CoordinatorEvent) => void;
 }
@@ -62,35 +62,31 @@ export interface ReplicaHostOptions {
 export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   readonly #options: ReplicaHostOptions;
   readonly #clock: MachineClock;
-  readonly #failed = Promise.withResolvers<never>();
-  readonly #closing = new AbortController();
+  readonly #fatalError = Promise.withResolvers<never>();
+  readonly #closeController = new AbortController();
   #acknowledgement: Acknowledgement;
   #server!: TcpServer;
-  /** The address at which other coordinators reach this one. */
-  #advertised!: Address;
+  #advertisedAddress!: Address;
   #replica: Replica | null = null;
   /** Null unless this coordinator is the leader. */
-  #active: ActiveCoordinator<Term> | null = null;
+  #activeCoordinator: ActiveCoordinator<Term> | null = null;
   /** Null unless another coordinator is known to be the leader. */
   #leader: Leader | null = null;
-  /** Aborted and replaced whenever `#active` or `#leader` changes. */
-  #role = new AbortController();
+  /** Aborted and replaced whenever `#activeCoordinator` or `#leader` changes. */
+  #roleController = new AbortController();
   /** Background work that `close` waits for. */
-  #background: Promise<unknown> = Promise.resolve();
+  #backgroundWork: Promise<unknown> = Promise.resolve();
   /** The local `HOST:PORT` of each connection to the leader. */
-  readonly #relaying = new Set<string>();
+  readonly #relayAddresses = new Set<string>();
   /** The leader that was last found to have this coordinator's address. */
-  #misaddressed: Leader | null = null;
-  /**
-   * Why the protocol's calls fail, and the reason that was last reported. A known root cause takes
-   * precedence.
-   */
+  #misaddressedLeader: Leader | null = null;
+  /** Why the protocol's calls fail. Reported as `#storeFailure` unless a root cause is known. */
   #callFailure: string | null = null;
   #storeFailure: string | null = null;
-  #deliveredBefore = 0;
+  #deliveredInEarlierTerms = 0;
 
   /**
-   * Listens on `address`; port 0 picks a free port. The replica starts with `begin`.
+   * Listens on `address`; port 0 picks a free port. Call `start` to run the replica.
    *
    * @throws {Error} with a one-line message that names the address.
    */
@@ -101,16 +97,16 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       address,
       serve,
       options.authenticator,
-      host.#failed.reject,
+      host.#fatalError.reject,
     );
     return host;
   }
 
-  private constructor(options: ReplicaHostOptions, boot: string) {
+  private constructor(options: ReplicaHostOptions, bootId: string) {
     this.#options = options;
     this.#acknowledgement = options.acknowledgement;
-    this.#clock = new MachineClock(boot);
-    this.#failed.promise.catch(() => {}); // The caller may never await it.
+    this.#clock = new MachineClock(bootId);
+    this.#fatalError.promise.catch(() => {}); // The caller may never await it.
   }
 
   /** Reads the store, and follows the leader or becomes it. */
@@ -118,15 +114,15 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const { tdMs, jetStream, advertise } = this.#options;
     const name = crypto.randomUUID();
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
-    this.#advertised = advertise(this.address);
-    const options = { ...PUSH_OPTIONS, tdMs, name, seed, address: this.#advertised };
+    this.#advertisedAddress = advertise(this.address);
+    const options = { ...PUSH_OPTIONS, tdMs, name, seed, address: this.#advertisedAddress };
     jetStream.quota.query = () => findFreeSpace(jetStream, this.#options.monitors);
     jetStream.answerPings(name, () => replica.pinged(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.subscribe(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
-    this.#background = this.#watchServers();
-    jetStream.onProblem = () => this.#reportStore();
-    jetStream.forbidden.catch(this.#failed.reject);
+    this.#backgroundWork = this.#watchServers();
+    jetStream.onProblem = () => this.#reportStoreFailure();
+    jetStream.forbidden.catch(this.#fatalError.reject);
   }
 
   get address(): Address {
@@ -143,14 +139,14 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   get failed(): Promise<never> {
-    return this.#failed.promise;
+    return this.#fatalError.promise;
   }
 
   get stats(): CoordinatorStats {
     return {
       ...this.#server.counters,
-      status: this.#active?.status() ?? null,
-      delivered: this.#deliveredBefore + (this.#active?.core.delivered ?? 0),
+      status: this.#activeCoordinator?.status() ?? null,
+      delivered: this.#deliveredInEarlierTerms + (this.#activeCoordinator?.core.delivered ?? 0),
       storeFailure: this.#storeFailure,
     };
   }
@@ -159,34 +155,34 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
    * Pending requests are left to the next leader, which detects immediately that this one is gone.
    */
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#closeController.abort();
     this.#changeRole(null);
     await this.#options.jetStream.close();
     await this.#server.close();
-    await this.#background;
+    await this.#backgroundWork;
   }
 
   // --- ReplicaOutbox
 
-  call(number: number, call: Call): void {
+  call(callId: number, call: Call): void {
     void this.#options.jetStream.perform(call).then((outcome) => {
-      if (this.#closing.signal.aborted) return;
-      this.#replica!.answered(number, outcome, this.#clock.now());
-      this.#active?.afterTurn();
-    }).catch(this.#failed.reject);
+      if (this.#closeController.signal.aborted) return;
+      this.#replica!.answered(callId, outcome, this.#clock.now());
+      this.#activeCoordinator?.afterTurn();
+    }).catch(this.#fatalError.reject);
   }
 
   lead(createCore: (outbox: CoordinatorOutbox) => Term): void {
     const { tdMs, authenticator, onEvent, location } = this.#options;
     this.#changeRole(null);
     onEvent({ type: "leading" });
-    const leader = formatAddress(this.#advertised);
-    this.#active = new ActiveCoordinator({
+    const leader = formatAddress(this.#advertisedAddress);
+    this.#activeCoordinator = new ActiveCoordinator({
       tdMs,
       authenticator,
       createCore,
       onEvent,
-      onError: this.#failed.reject,
+      onError: this.#fatalError.reject,
       now: () => this.#clock.now(),
       log: (term) => term.log,
       confirm: (term, onConfirmed) => term.confirm(onConfirmed),
@@ -207,14 +203,14 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
 
   reportFailure(failure: string | null): void {
     this.#callFailure = failure;
-    this.#reportStore();
+    this.#reportStoreFailure();
   }
 
   warn(reason: string): void {
     this.#options.onEvent({ type: "warning", reason });
   }
 
-  #reportStore(): void {
+  #reportStoreFailure(): void {
     const failure = this.#options.jetStream.problem ?? this.#callFailure;
     if (failure === this.#storeFailure) return;
     this.#storeFailure = failure;
@@ -224,27 +220,32 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   // --- roles
 
   #changeRole(leader: Leader | null): void {
-    if (this.#active !== null) {
-      this.#deliveredBefore += this.#active.core.delivered;
-      this.#background = Promise.all([this.#background, this.#active.close()]).then(() => {});
+    if (this.#activeCoordinator !== null) {
+      this.#deliveredInEarlierTerms += this.#activeCoordinator.core.delivered;
+      this.#backgroundWork = Promise.all([this.#backgroundWork, this.#activeCoordinator.close()])
+        .then(() => {});
     }
-    this.#active = null;
+    this.#activeCoordinator = null;
     this.#leader = leader;
-    this.#role.abort();
-    this.#role = new AbortController();
+    this.#roleController.abort();
+    this.#roleController = new AbortController();
   }
 
   /**
-   * Without a leader, requests get no reply. An error would mean that nothing was changed, but an
-   * earlier attempt may have been executed.
+   * Without a leader, requests get no reply. An error reply would promise that the request had no
+   * effect, but an earlier attempt may have been executed.
    */
   async #serve(connection: TcpConnection): Promise<void> {
-    const first = await connection.receiveFrames();
-    if (first === undefined) return;
-    const isLoop = this.#relaying.has(formatAddress(connection.remote));
-    const reason = isLoop ? this.#reportLoop() : await this.#serveOrRelay(connection, first);
+    const initialFrames = await connection.receiveFrames();
+    if (initialFrames === undefined) return;
+    const isLoop = this.#relayAddresses.has(formatAddress(connection.remote));
+    const reason = isLoop
+      ? this.#reportLoop()
+      : await this.#serveOrRelay(connection, initialFrames);
     if (reason === null) return;
-    if (parseRequest(connection.decode(splitFrames(first)[0]!), "").type !== "status") return;
+    if (parseRequest(connection.decode(splitFrames(initialFrames)[0]!), "").type !== "status") {
+      return;
+    }
     await connection.send(noLeaderReply(reason));
   }
 
@@ -252,28 +253,35 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
    * Serves a connection locally or relays it to the leader. Returns the reason if neither is
    * possible, otherwise null.
    */
-  async #serveOrRelay(connection: TcpConnection, first: Uint8Array): Promise<string | null> {
-    let unreachable: string | null = null;
-    for (const end = performance.now() + LEADER_WAIT_MS; performance.now() < end;) {
-      if (this.#closing.signal.aborted) return null;
-      if (this.#active !== null) return this.#active.serve(connection, first).then(() => null);
-      const { signal } = this.#role;
+  async #serveOrRelay(
+    connection: TcpConnection,
+    initialFrames: Uint8Array,
+  ): Promise<string | null> {
+    let relayFailure: string | null = null;
+    for (const deadline = performance.now() + LEADER_WAIT_MS; performance.now() < deadline;) {
+      if (this.#closeController.signal.aborted) return null;
+      if (this.#activeCoordinator !== null) {
+        return this.#activeCoordinator.serve(connection, initialFrames).then(() => null);
+      }
+      const { signal } = this.#roleController;
       const options = {
         authenticator: this.#options.authenticator,
         signal,
-        localAddresses: this.#relaying,
+        localAddresses: this.#relayAddresses,
       };
       try {
         if (this.#leader !== null) {
-          return await relay(connection, first, this.#leader.address, options).then(() => null);
+          return await relay(connection, initialFrames, this.#leader.address, options).then(() =>
+            null
+          );
         }
       } catch (error) {
-        if (!signal.aborted) unreachable = (error as Error).message;
+        if (!signal.aborted) relayFailure = (error as Error).message;
       }
-      await pause(end - performance.now(), signal);
+      await pause(deadline - performance.now(), signal);
     }
-    return this.#leader !== null && unreachable !== null
-      ? unreachable
+    return this.#leader !== null && relayFailure !== null
+      ? relayFailure
       : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
   }
 
@@ -281,22 +289,24 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   #reportLoop(): string {
     const reason = `${NO_LEADER_TEXTS.misaddressed}: give each one an address ` +
       "that the others can reach, with --listen or --advertise";
-    if (this.#misaddressed !== this.#leader) this.#options.onEvent({ type: "warning", reason });
-    this.#misaddressed = this.#leader;
+    if (this.#misaddressedLeader !== this.#leader) {
+      this.#options.onEvent({ type: "warning", reason });
+    }
+    this.#misaddressedLeader = this.#leader;
     return reason;
   }
 
   /** Handles a change of this machine's address. */
   #checkAddress(): void {
     const address = this.#options.advertise(this.address);
-    const { host } = this.#advertised;
+    const { host } = this.#advertisedAddress;
     if (address.host === host || isOwnHost(host)) return;
-    this.#advertised = address;
+    this.#advertisedAddress = address;
     this.#replica!.moved(address);
   }
 
   async #watchServers(): Promise<void> {
-    const { signal } = this.#closing;
+    const { signal } = this.#closeController;
     const { jetStream, monitors, onEvent } = this.#options;
     let uncertainPolls = 0;
     for (

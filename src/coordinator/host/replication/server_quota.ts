@@ -9,7 +9,7 @@
  */
 
 /** An upper bound on a server's overhead per write. */
-const RECORD_BYTES = 256;
+const RECORD_OVERHEAD_BYTES = 256;
 
 /** The remaining space, and the server's error for the tightest limit. */
 export interface FreeSpace {
@@ -28,8 +28,8 @@ export class ServerQuota {
 
   /** Counts a write and returns true if it is known to fit. */
   tryReserve(bytes: number): boolean {
-    if (this.#writtenBytes + bytes + RECORD_BYTES > this.#limitBytes) return false;
-    this.#writtenBytes += bytes + RECORD_BYTES;
+    if (this.#writtenBytes + bytes + RECORD_OVERHEAD_BYTES > this.#limitBytes) return false;
+    this.#writtenBytes += bytes + RECORD_OVERHEAD_BYTES;
     return true;
   }
 
@@ -45,9 +45,9 @@ export class ServerQuota {
 
   /** Queries the servers. Writes during the query count against the result. */
   async refresh(): Promise<void> {
-    const before = this.#writtenBytes;
+    const writtenBeforeQuery = this.#writtenBytes;
     const { bytes, refusal } = await this.query();
-    this.#limitBytes = before + bytes;
+    this.#limitBytes = writtenBeforeQuery + bytes;
     this.#refusal = refusal;
   }
 }

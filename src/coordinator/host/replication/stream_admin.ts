@@ -39,34 +39,34 @@ import {
   whyUnsafe,
 } from "./stream_config.ts";
 
-/** The servers' information about each part, or null for one that doesn't exist. */
+/** The servers' information about the stream and the bucket, or null if one doesn't exist. */
 export type Parts = Readonly<Record<Part, StreamInfo | null>>;
 
-/** The servers announce changes of a stream on `ADVISORIES.ACTION.STREAM`. */
-const ADVISORIES = "$JS.EVENT.ADVISORY.STREAM";
+/** The servers announce changes to a stream on the subject `<prefix>.<action>.<stream>`. */
+const ADVISORY_PREFIX = "$JS.EVENT.ADVISORY.STREAM";
 
 /** The suffix of a temporary stream's name. No group can have such a name. */
 const TEMP_STREAM_SUFFIX = "=trial";
 
 /** A server that is shutting down briefly reports that no account has JetStream. */
-const SHUTDOWN_MS: Millis = 500;
+const SHUTDOWN_RETRY_DELAY_MS: Millis = 500;
 
 /** An upper bound on a server's overhead per entry: its subject, its headers, and 34 bytes. */
 const RECORD_OVERHEAD_BYTES = 256;
 
 /** JetStream's error for an account that has reached its maximum number of streams. */
-const TOO_MANY_STREAMS = 10027;
+const TOO_MANY_STREAMS_CODE = 10027;
 
 /** Whether a store works without the permission for this subject. */
 export function isOptionalSubject(subject: string): boolean {
-  return subject.startsWith(ADVISORIES) || subject.endsWith(TEMP_STREAM_SUFFIX) ||
+  return subject.startsWith(ADVISORY_PREFIX) || subject.endsWith(TEMP_STREAM_SUFFIX) ||
     ["$JS.API.INFO", "$JS.API.STREAM.NAMES", "$JS.API.STREAM.LIST"].includes(subject);
 }
 
 /**
  * The administrative calls for one group's store. Unless documented otherwise, they throw an error
- * with a one-line message: an {@linkcode Unusable}, or a plain `Error` after which a retry may
- * succeed.
+ * with a one-line message: an {@linkcode UnusableStoreError}, or a plain `Error` after which a
+ * retry may succeed.
  */
 export class StreamAdmin {
   readonly #location: NatsLocation;
@@ -75,13 +75,13 @@ export class StreamAdmin {
   readonly #manager: JetStreamManager;
   readonly #onChecked: () => void;
   /** The latest information about each part. */
-  readonly #known: Record<Part, StreamInfo | null> = { stream: null, bucket: null };
+  readonly #latestInfo: Record<Part, StreamInfo | null> = { stream: null, bucket: null };
   /**
    * The parts whose settings may have changed since they were fetched, each with a token that is
    * replaced on every change. Only the response to a request made after the change clears a part.
    */
-  readonly #stale = new Map<Part, symbol>(PARTS.map((part) => [part, Symbol()]));
-  #unsafe: string | null = null;
+  readonly #staleParts = new Map<Part, symbol>(PARTS.map((part) => [part, Symbol()]));
+  #unsafeReason: string | null = null;
   /** Whether a part of this store has been seen, even if it has since been deleted. */
   #hasExisted = false;
 
@@ -103,27 +103,31 @@ export class StreamAdmin {
 
   /** Returns why writing is unsafe according to the latest information, or null if it is safe. */
   unsafeSettings(): string | null {
-    return this.#unsafe;
+    return this.#unsafeReason;
   }
 
   /** Whether a change has been announced that hasn't been checked yet. */
   get isStale(): boolean {
-    return this.#stale.size > 0;
+    return this.#staleParts.size > 0;
   }
 
   /** Records that a part's settings may have changed. */
   markStale(part: Part): void {
-    this.#stale.set(part, Symbol());
+    this.#staleParts.set(part, Symbol());
   }
 
   /** Checks the parts that may have changed. */
   async refresh(): Promise<void> {
-    while (this.isStale) await Promise.all([...this.#stale.keys()].map((one) => this.#info(one)));
+    while (this.isStale) {
+      await Promise.all([...this.#staleParts.keys()].map((part) => this.#fetchInfo(part)));
+    }
   }
 
   /** @throws {Error} if the stream is known to refuse direct reads. */
   requireReadable(): void {
-    if (this.#known.stream?.config.allow_direct === false) throw new Error(this.#check("stream")!);
+    if (this.#latestInfo.stream?.config.allow_direct === false) {
+      throw new Error(this.#findProblem("stream")!);
+    }
   }
 
   /**
@@ -131,11 +135,11 @@ export class StreamAdmin {
    * overhead when it checks `max_bytes`, and then drops the oldest entry despite `discard: new`.
    */
   get mayOverflow(): boolean {
-    return (this.#known.stream?.config.max_bytes ?? 0) > 0 &&
+    return (this.#latestInfo.stream?.config.max_bytes ?? 0) > 0 &&
       /^2\.(?:\d\.|10\.[0-4]\b)/.test(this.#connection.info?.version ?? "");
   }
 
-  /** @throws {Error} as a later server would, if this is the next entry and doesn't fit. */
+  /** @throws {Error} as a newer server would, if this is the next entry and it doesn't fit. */
   async refuseOverflow(index: number, entryBytes: number): Promise<void> {
     const { config, state } = await this.#manager.streams.info(this.#location.name);
     const isFull = config.max_bytes > 0 &&
@@ -148,17 +152,20 @@ export class StreamAdmin {
     });
   }
 
-  /** Whether an entry with messages or padding needs {@linkcode refuseSpareEntry}. */
+  /**
+   * Whether this entry may use the slots that `spareEntries` reserves. If so, an entry with
+   * messages or padding needs {@linkcode refuseSpareEntry}.
+   */
   mayTakeSpareEntry(index: number): boolean {
-    return this.#known.stream !== null && takesSpareEntry(this.#known.stream, index);
+    return this.#latestInfo.stream !== null && takesSpareEntry(this.#latestInfo.stream, index);
   }
 
   /**
-   * @throws {Error} as a server does at `max_msgs`, if this is the next entry and only spare ones are
-   * left.
+   * @throws {Error} as a server does at `max_msgs`, if this is the next entry and only reserved
+   * slots are left.
    */
   async refuseSpareEntry(index: number): Promise<void> {
-    const info = await this.#info("stream");
+    const info = await this.#fetchInfo("stream");
     if (info?.state.last_seq === index - 1 && takesSpareEntry(info, index)) {
       throw new Error("maximum messages exceeded");
     }
@@ -183,7 +190,10 @@ export class StreamAdmin {
    * unsafe.
    */
   async inspect(): Promise<Parts> {
-    const [stream, bucket] = await Promise.all([this.#info("stream"), this.#info("bucket")]);
+    const [stream, bucket] = await Promise.all([
+      this.#fetchInfo("stream"),
+      this.#fetchInfo("bucket"),
+    ]);
     const parts: Parts = { stream, bucket };
     for (const part of PARTS) {
       const reason = parts[part] &&
@@ -271,10 +281,12 @@ export class StreamAdmin {
   }
 
   /** Refuses a stream of this size that wouldn't fit even without the old one. */
-  async #requireSpace(bytes: number, old: StreamInfo | null): Promise<void> {
+  async #requireSpace(bytes: number, oldStream: StreamInfo | null): Promise<void> {
     const replicas = this.newReplicas;
-    const freed = old === null ? 0 : old.state.bytes * old.config.num_replicas / replicas;
-    const freeBytes = await this.accountFreeBytes(replicas) + freed;
+    const freedBytes = oldStream === null
+      ? 0
+      : oldStream.state.bytes * oldStream.config.num_replicas / replicas;
+    const freeBytes = await this.accountFreeBytes(replicas) + freedBytes;
     if (bytes > freeBytes) {
       throw new Error(
         `nothing is deleted, since the copy needs ${
@@ -284,9 +296,9 @@ export class StreamAdmin {
       );
     }
     // Clients can't read a server's limit, but the server refuses to reserve more than that.
-    const reservation = bytes + await this.#unreservedBytes() -
-      Math.max(0, old?.config.max_bytes ?? 0);
-    await this.#tryPlacement(reservation, `no stream of ${formatMebibytes(bytes)}`);
+    const reservedBytes = bytes + await this.#unreservedBytes() -
+      Math.max(0, oldStream?.config.max_bytes ?? 0);
+    await this.#tryPlacement(reservedBytes, `no stream of ${formatMebibytes(bytes)}`);
   }
 
   /**
@@ -298,15 +310,15 @@ export class StreamAdmin {
     let bytes = 0;
     const streams = await ifPermitted(() => Array.fromAsync(this.#manager.streams.list())) ?? [];
     for (const { config: { name, storage, max_bytes }, state } of streams) {
-      const isOther = name !== this.#location.name && storage === StorageType.File;
-      if (isOther && max_bytes <= 0) bytes += state.bytes;
+      const isOtherFileStream = name !== this.#location.name && storage === StorageType.File;
+      if (isOtherFileStream && max_bytes <= 0) bytes += state.bytes;
     }
     return bytes;
   }
 
   /** Deletes the stream if it exists, and keeps the bucket. */
   async deleteStream(): Promise<void> {
-    if (await this.#info("stream") !== null) await this.#delete(this.#location.name);
+    if (await this.#fetchInfo("stream") !== null) await this.#delete(this.#location.name);
   }
 
   /**
@@ -333,7 +345,7 @@ export class StreamAdmin {
     // An election can lose an advisory. The bucket's elections are ignored, because they must not
     // delay entries.
     const actions = ["CREATED", "UPDATED", ...(part === "stream" ? ["LEADER_ELECTED"] : [])];
-    this.#connection.subscribe(`${ADVISORIES}.*.${streamName(this.#location.name, part)}`, {
+    this.#connection.subscribe(`${ADVISORY_PREFIX}.*.${streamName(this.#location.name, part)}`, {
       callback: (error, advisory) => {
         if (error !== null || !actions.includes(advisory.subject.split(".").at(-2)!)) return;
         this.markStale(part);
@@ -342,32 +354,32 @@ export class StreamAdmin {
     });
   }
 
-  async #info(part: Part): Promise<StreamInfo | null> {
-    const token = this.#stale.get(part);
+  async #fetchInfo(part: Part): Promise<StreamInfo | null> {
+    const token = this.#staleParts.get(part);
     const fetchInfo = () => this.#manager.streams.info(streamName(this.#location.name, part));
     const info = await fetchInfo().catch(async (error) => {
       if (!isAccountWithoutJetStream(error)) throw error;
-      await pause(SHUTDOWN_MS);
+      await pause(SHUTDOWN_RETRY_DELAY_MS);
       return await fetchInfo();
     }).catch((error) => {
       if (apiErrorCode(error) === JetStreamApiCodes.StreamNotFound) return null;
       throw toAdminError(error);
     });
-    if (token === this.#stale.get(part)) {
-      this.#stale.delete(part);
-      this.#known[part] = info;
-      this.#unsafe = this.#check("stream") ?? this.#check("bucket");
+    if (token === this.#staleParts.get(part)) {
+      this.#staleParts.delete(part);
+      this.#latestInfo[part] = info;
+      this.#unsafeReason = this.#findProblem("stream") ?? this.#findProblem("bucket");
       this.#onChecked();
     }
     return info;
   }
 
-  #check(part: Part): string | null {
-    const info = this.#known[part];
+  #findProblem(part: Part): string | null {
+    const info = this.#latestInfo[part];
     if (info === null) return null; // The replication protocol handles a missing part.
     const { name } = this.#location;
     const settings = { ...info.config };
-    const streamReplicas = this.#known.stream?.config.num_replicas ?? 1;
+    const streamReplicas = this.#latestInfo.stream?.config.num_replicas ?? 1;
     return whyForeign(name, part, settings) ?? whyUnsafe(name, part, settings, streamReplicas);
   }
 
@@ -376,14 +388,14 @@ export class StreamAdmin {
    * system ignores case, as is usual on macOS and Windows. Clients can't detect that.
    */
   async #refuseSimilarNames(): Promise<void> {
-    const own = PARTS.map((part) => streamName(this.#location.name, part));
+    const ownNames = PARTS.map((part) => streamName(this.#location.name, part));
     const names = await ifPermitted(() => Array.fromAsync(this.#manager.streams.names())) ?? [];
-    const similar = names.find((name) =>
-      own.some((one) => one !== name && one.toLowerCase() === name.toLowerCase())
+    const similarName = names.find((name) =>
+      ownNames.some((ownName) => ownName !== name && ownName.toLowerCase() === name.toLowerCase())
     );
-    if (similar === undefined) return;
+    if (similarName === undefined) return;
     throw new UnusableStoreError(
-      `the name differs only in case from that of the stream ${similar}, so a server's disk may ` +
+      `the name differs only in case from that of the stream ${similarName}, so a server's disk may ` +
         "confuse the two: end the URL with another /NAME",
     );
   }
@@ -394,7 +406,7 @@ export class StreamAdmin {
    *
    * @param reservedBytes The space that each replica must have, if positive.
    */
-  async #tryPlacement(reservedBytes = 0, what = "no stream"): Promise<void> {
+  async #tryPlacement(reservedBytes = 0, failureSubject = "no stream"): Promise<void> {
     const { streams } = this.#manager;
     const name = this.#location.name + TEMP_STREAM_SUFFIX;
     const subjects = [`mpcomm.${this.#location.name}.trial`];
@@ -406,18 +418,24 @@ export class StreamAdmin {
       });
       await streams.add({ name, description: DESCRIPTION, subjects, num_replicas: replicas });
       try {
-        // Unlike a new stream's reservation, an update doesn't count what the old stream stores.
+        // Reserve with an update, because creating a stream with `max_bytes` would count the old
+        // stream's data as used.
         if (reservedBytes > 0) await streams.update(name, { max_bytes: reservedBytes });
       } finally {
         await this.#delete(name);
       }
     } catch (error) {
-      // Neither error applies to the store's own streams.
-      if (findPermissionError(error) !== undefined || apiErrorCode(error) === TOO_MANY_STREAMS) {
+      // These errors concern only the temporary stream, not the store's own streams.
+      if (
+        findPermissionError(error) !== undefined || apiErrorCode(error) === TOO_MANY_STREAMS_CODE
+      ) {
         return;
       }
-      const where = replicas > 1 ? ` on ${replicas} servers` : "";
-      throw toAdminError(error, `nothing is deleted, since ${what} can be made${where}: `);
+      const placementNote = replicas > 1 ? ` on ${replicas} servers` : "";
+      throw toAdminError(
+        error,
+        `nothing is deleted, since ${failureSubject} can be made${placementNote}: `,
+      );
     }
   }
 
@@ -438,13 +456,13 @@ export class StreamAdmin {
     const { limits, streams } = findTier(account, replicas) ?? account;
     if (limits.max_bytes_required) {
       throw new UnusableStoreError(
-        "the NATS account demands a size limit for every new stream (max_bytes_required), and " +
+        "the NATS account requires a size limit for every new stream (max_bytes_required), and " +
           "mpcomm sets none: remove that requirement",
       );
     }
     if (!isNew || limits.max_streams <= 0 || streams + PARTS.length <= limits.max_streams) return;
     // Another coordinator may be creating this same store.
-    if (await this.#info("stream") !== null) return;
+    if (await this.#fetchInfo("stream") !== null) return;
     throw new UnusableStoreError(
       `the NATS account has ${streams} of its ${limits.max_streams} streams (max_streams), and a ` +
         `store needs ${PARTS.length}: raise that limit`,
@@ -452,7 +470,9 @@ export class StreamAdmin {
   }
 }
 
-/** Assumes that nothing has been deleted since the information was fetched. */
+/**
+ * Whether this entry would use a reserved slot, assuming no deletions since `state` was fetched.
+ */
 function takesSpareEntry({ config, state }: StreamInfo, index: number): boolean {
   const count = state.messages + index - state.last_seq;
   return config.max_msgs > 0 && count > config.max_msgs - spareEntries(config.max_msgs);

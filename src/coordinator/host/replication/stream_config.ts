@@ -14,11 +14,11 @@ export const DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
 /** The size of the largest entry with its headers. */
 export const MAX_PUBLICATION_BYTES = MAX_ENTRY_BYTES + 128;
 
-/** A full stream is compacted after about 30 entries, and one more for every two members. */
-const SPARE_ENTRIES_MAX = 256;
+/** Compacting a full stream takes about 30 entries, plus one for every two members. */
+const MAX_SPARE_ENTRIES = 256;
 
 /** The lowest `max_msgs` that leaves enough spare entries for a small group. */
-const MAX_MSGS_MIN = 128;
+const MIN_SAFE_MAX_MSGS = 128;
 
 /** The two parts of a store. To the servers, a bucket is a stream too. */
 export const PARTS = ["stream", "bucket"] as const;
@@ -48,24 +48,24 @@ export function whyForeign(group: string, part: Part, settings: Settings): strin
   const hasSubject = (subject: string) =>
     Array.isArray(settings.subjects) && settings.subjects.includes(subject);
   const subject = partSubject(group, part);
-  const what = `the ${part} ${group}`;
+  const partName = `the ${part} ${group}`;
   const advice = "end the URL with another /NAME";
   if (settings.description !== DESCRIPTION) {
-    const undo = hasSubject(entrySubject(group))
+    const remedy = hasSubject(entrySubject(group))
       ? `, or set its description back to "${DESCRIPTION}" if that was edited`
       : "";
-    return `${what} belongs to another program, or another version of mpcomm: ${advice}${undo}`;
+    return `${partName} belongs to another program, or another version of mpcomm: ${advice}${remedy}`;
   }
   if (hasSubject(subject)) return null;
-  const other = part === "stream" ? group.replace(/^KV_/, "") : `KV_${group}`;
+  const otherGroup = part === "stream" ? group.replace(/^KV_/, "") : `KV_${group}`;
   const otherPart = part === "stream" ? "bucket" : "stream";
-  return hasSubject(partSubject(other, otherPart))
-    ? `${what} would have the same name in NATS as the ${otherPart} of the group ${other}: ${advice}`
-    : `${what} doesn't have the subject ${subject}: set subjects back to that, or ${advice}`;
+  return hasSubject(partSubject(otherGroup, otherPart))
+    ? `${partName} would have the same name in NATS as the ${otherPart} of the group ${otherGroup}: ${advice}`
+    : `${partName} doesn't have the subject ${subject}: set subjects back to that, or ${advice}`;
 }
 
 /** The inputs of a rule besides the value of its field. */
-interface Context {
+interface RuleContext {
   readonly group: string;
   readonly part: Part;
   readonly settings: Settings;
@@ -74,21 +74,26 @@ interface Context {
 }
 
 /** Returns why a value is unsafe and how to fix it, or null if it is safe. */
-type Rule = (value: unknown, context: Context) => string | null;
+type Rule = (value: unknown, context: RuleContext) => string | null;
 
 /** For the settings that the servers refuse to change. */
-const RECREATE = "NATS can't undo that, so back the store up and restore it with --fresh";
+const RECREATE_ADVICE = "NATS can't undo that, so back the store up and restore it with --fresh";
 
-const ANY: Rule = () => null;
+const ACCEPT_ANY: Rule = () => null;
 
 /** Accepts only the zero value. */
-function unset(harm: string, undo = "remove it"): Rule {
-  return (value) => isZero(value) ? null : `${harm}: ${undo}`;
+function mustBeUnset(consequence: string, remedy = "remove it"): Rule {
+  return (value) => isZero(value) ? null : `${consequence}: ${remedy}`;
 }
 
 /** Accepts only the listed values, and the zero value that stands for the first. */
-function oneOf(safe: readonly string[], harm: string, undo = `set it to ${safe[0]}`): Rule {
-  return (value) => isZero(value) || safe.includes(value as string) ? null : `${harm}: ${undo}`;
+function oneOf(
+  safe: readonly string[],
+  consequence: string,
+  remedy = `set it to ${safe[0]}`,
+): Rule {
+  return (value) =>
+    isZero(value) || safe.includes(value as string) ? null : `${consequence}: ${remedy}`;
 }
 
 function onlyFor(part: Part, rule: Rule): Rule {
@@ -96,7 +101,7 @@ function onlyFor(part: Part, rule: Rule): Rule {
 }
 
 /** With `discard: new`, a stream at its limit is merely full. */
-const SIZE_LIMIT: Rule = (value, { part, settings }) => {
+const SIZE_LIMIT_RULE: Rule = (value, { part, settings }) => {
   if (!isLimit(value)) return null;
   if (settings.discard !== "new") {
     return "a limit by which it drops messages: set it to -1, or discard to new";
@@ -107,9 +112,9 @@ const SIZE_LIMIT: Rule = (value, { part, settings }) => {
 };
 
 const RULES: Readonly<Record<string, Rule>> = {
-  // Checked by `whyForeign`.
-  name: ANY,
-  description: ANY,
+  // Checked by `describeIfForeign`.
+  name: ACCEPT_ANY,
+  description: ACCEPT_ANY,
 
   // Settings that delete or lose messages.
   retention: oneOf(
@@ -117,27 +122,31 @@ const RULES: Readonly<Record<string, Rule>> = {
     "so it keeps messages only for consumers",
     "set it to limits, or if NATS refuses that, restore a backup with --fresh",
   ),
-  max_age: unset("a limit by which it drops messages", "set it to 0"),
+  max_age: mustBeUnset("a limit by which it drops messages", "set it to 0"),
   max_msgs: (value, context) =>
     context.part === "bucket" && isLimit(value)
       ? "which may drop or refuse a checkpoint: set it to -1"
-      : SIZE_LIMIT(value, context),
-  max_bytes: SIZE_LIMIT,
-  discard: oneOf(["new", "old"], "which mpcomm doesn't know"), // It only matters with a limit.
+      : SIZE_LIMIT_RULE(value, context),
+  max_bytes: SIZE_LIMIT_RULE,
+  discard: oneOf(["new", "old"], "which mpcomm doesn't know"), // Only matters with a size limit.
   // All entries have one subject. The bucket only needs its latest value.
   max_msgs_per_subject: onlyFor(
     "stream",
     (value) => isLimit(value) ? "a limit by which it drops messages: set it to -1" : null,
   ),
-  storage: oneOf(["file"], "so a restart of the servers loses it", RECREATE),
-  persist_mode: oneOf(["default"], "so messages are confirmed before they are written", RECREATE),
-  // 2.10 purges the stream at every restart until its first entry is above this number, even for 1.
-  first_seq: unset("so a server may purge it when it restarts", "set it to 0"),
-  allow_rollup_hdrs: onlyFor(
-    "stream", // Every bucket has it.
-    unset("so one publication can delete all entries", "set it to false"),
+  storage: oneOf(["file"], "so a restart of the servers loses it", RECREATE_ADVICE),
+  persist_mode: oneOf(
+    ["default"],
+    "so messages are confirmed before they are written",
+    RECREATE_ADVICE,
   ),
-  template_owner: unset("so it is deleted with that template", RECREATE),
+  // 2.10 purges the stream at every restart until its first entry is above this number, even for 1.
+  first_seq: mustBeUnset("so a server may purge it when it restarts", "set it to 0"),
+  allow_rollup_hdrs: onlyFor(
+    "stream", // Every bucket has this setting.
+    mustBeUnset("so one publication can delete all entries", "set it to false"),
+  ),
+  template_owner: mustBeUnset("so it is deleted with that template", RECREATE_ADVICE),
   // The stream's own replica count is reported as part of the acknowledgement's durability.
   num_replicas: onlyFor(
     "bucket",
@@ -152,47 +161,52 @@ const RULES: Readonly<Record<string, Rule>> = {
     (value as readonly string[]).length > 1
       ? `so it takes messages of other programs: set it to ${partSubject(group, part)}`
       : null,
-  mirror: unset("so it takes another stream's messages", RECREATE),
-  sources: unset("so it takes other streams' messages"),
-  subject_transform: unset("so messages are stored under other subjects"),
-  subject_delete_marker_ttl: unset("so the servers add messages of their own", "set it to 0"),
-  allow_msg_schedules: unset("so the servers can add and delete messages", RECREATE),
+  mirror: mustBeUnset("so it takes another stream's messages", RECREATE_ADVICE),
+  sources: mustBeUnset("so it takes other streams' messages"),
+  subject_transform: mustBeUnset("so messages are stored under other subjects"),
+  subject_delete_marker_ttl: mustBeUnset("so the servers add messages of their own", "set it to 0"),
+  allow_msg_schedules: mustBeUnset("so the servers can add and delete messages", RECREATE_ADVICE),
 
   // Settings that refuse calls.
   max_msg_size: (value) =>
     isLimit(value) && value < MAX_PUBLICATION_BYTES
       ? `so a large message would block all others: set it to -1, or to ${MAX_PUBLICATION_BYTES} or more`
       : null,
-  discard_new_per_subject: unset("so it refuses further writes", "set it to false"),
-  no_ack: unset("so no write is confirmed", "set it to false"),
-  sealed: unset("so nothing can be written", RECREATE),
-  allow_msg_counter: unset("so it only takes counters", RECREATE),
-  deny_purge: onlyFor("stream", unset("so it would grow until the servers are full", RECREATE)),
+  discard_new_per_subject: mustBeUnset("so it refuses further writes", "set it to false"),
+  no_ack: mustBeUnset("so no write is confirmed", "set it to false"),
+  sealed: mustBeUnset("so nothing can be written", RECREATE_ADVICE),
+  allow_msg_counter: mustBeUnset("so it only takes counters", RECREATE_ADVICE),
+  deny_purge: onlyFor(
+    "stream",
+    mustBeUnset("so it would grow until the servers are full", RECREATE_ADVICE),
+  ),
   allow_direct: onlyFor(
     "stream", // The bucket is read through its leader.
     (value) => value === true ? null : "so entries can't be read: set it to true",
   ),
 
-  // It only matters when the servers are full: see `whyStuckWhenFull`.
-  deny_delete: ANY,
+  // Only matters when the servers are full: see `describeFullStreamRisks`.
+  deny_delete: ACCEPT_ANY,
 
   // These apply to calls, headers and consumers that mpcomm doesn't use.
-  duplicate_window: ANY,
-  allow_msg_ttl: ANY,
-  allow_atomic: ANY,
-  allow_batched: ANY,
-  max_consumers: ANY,
-  consumer_limits: ANY,
-  mirror_direct: ANY, // It has no effect without `mirror`.
+  duplicate_window: ACCEPT_ANY,
+  allow_msg_ttl: ACCEPT_ANY,
+  allow_atomic: ACCEPT_ANY,
+  allow_batched: ACCEPT_ANY,
+  max_consumers: ACCEPT_ANY,
+  consumer_limits: ACCEPT_ANY,
+  mirror_direct: ACCEPT_ANY, // Has no effect without `mirror`.
 
   // These don't change what is stored.
   compression: oneOf(["none", "s2"], "which mpcomm doesn't know"),
-  republish: ANY,
-  placement: ANY,
-  metadata: ANY,
+  republish: ACCEPT_ANY,
+  placement: ACCEPT_ANY,
+  metadata: ACCEPT_ANY,
 };
 
-const UNKNOWN: Rule = unset("a setting that this version of mpcomm doesn't know to be safe");
+const UNKNOWN_SETTING_RULE: Rule = mustBeUnset(
+  "a setting that this version of mpcomm doesn't know to be safe",
+);
 
 /**
  * Lists every unsafe setting of a part and how to fix it. Returns null if all are safe.
@@ -205,10 +219,13 @@ export function whyUnsafe(
   settings: Settings,
   streamReplicas: number,
 ): string | null {
-  const context: Context = { group, part, settings, streamReplicas };
+  const context: RuleContext = { group, part, settings, streamReplicas };
   const findings = Object.entries({ allow_direct: false, ...settings }).flatMap(
     ([field, value]) => {
-      const finding = (Object.hasOwn(RULES, field) ? RULES[field]! : UNKNOWN)(value, context);
+      const finding = (Object.hasOwn(RULES, field) ? RULES[field]! : UNKNOWN_SETTING_RULE)(
+        value,
+        context,
+      );
       return finding === null ? [] : [`${field} ${JSON.stringify(value).slice(0, 80)}, ${finding}`];
     },
   );
@@ -220,10 +237,10 @@ export function whyUnsafe(
  * padding can't serve that purpose, since it has many bytes but few entries.
  */
 export function spareEntries(maxMessages: number): number {
-  return Math.min(Math.floor(maxMessages / 2), SPARE_ENTRIES_MAX);
+  return Math.min(Math.floor(maxMessages / 2), MAX_SPARE_ENTRIES);
 }
 
-/** Lists the safe settings with which a group's stream can't recover from being full. */
+/** Returns a warning for each setting that is safe, but keeps a full stream from recovering. */
 export function whyStuckWhenFull(group: string, settings: Settings): string[] {
   const { deny_delete: deniesDelete, max_msgs: maxMessages } = settings;
   const reasons: string[] = [];
@@ -233,10 +250,10 @@ export function whyStuckWhenFull(group: string, settings: Settings): string[] {
         "to remove that setting, back the store up and restore it with --fresh",
     );
   }
-  if (isLimit(maxMessages) && maxMessages < MAX_MSGS_MIN) {
+  if (isLimit(maxMessages) && maxMessages < MIN_SAFE_MAX_MSGS) {
     reasons.push(
       `the stream ${group} has max_msgs ${maxMessages}, so the group may stop when it is full: ` +
-        `set it to -1, or to ${MAX_MSGS_MIN} or more`,
+        `set it to -1, or to ${MIN_SAFE_MAX_MSGS} or more`,
     );
   }
   return reasons;

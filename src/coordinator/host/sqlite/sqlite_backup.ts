@@ -13,8 +13,7 @@ import { StoreError } from "./sqlite_errors.ts";
 import { iterateRows, type PageRow, prepareAnswers, prepareMessages } from "./sqlite_queries.ts";
 import { hasTable, pragma } from "./sqlite_schema.ts";
 
-/** How many rows one step reads. */
-const STEP_ROWS = 256;
+const ROWS_PER_STEP = 256;
 
 /** The columns that the checksum covers in the page tables. */
 const PAGE_COLUMNS: ReadonlyMap<string, string> = new Map([
@@ -33,7 +32,7 @@ export function hasChecksum(db: DatabaseSync): boolean {
 /** Adds the checksum to a complete backup. */
 export function* addChecksum(db: DatabaseSync): Steps {
   db.exec("CREATE TABLE backup (checksum INTEGER NOT NULL) STRICT");
-  db.prepare("INSERT INTO backup VALUES (?)").run(yield* backupChecksum(db));
+  db.prepare("INSERT INTO backup VALUES (?)").run(yield* computeBackupChecksum(db));
 }
 
 /** Turns a backup into an ordinary store, in the open transaction. */
@@ -48,10 +47,10 @@ export function dropChecksum(db: DatabaseSync): void {
  */
 export function* verifyChecksum(db: DatabaseSync, path: string): Steps {
   const isTruncated = Deno.statSync(path).size < pragma(db, "page_count") * pragma(db, "page_size");
-  const stored = db.prepare("SELECT checksum FROM backup").get()?.checksum;
+  const storedChecksum = db.prepare("SELECT checksum FROM backup").get()?.checksum;
   // A corrupt key in a b-tree would make a search skip rows that a scan finds.
   const isIntact = !isTruncated && db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
-  if (isIntact && stored === (yield* backupChecksum(db))) return;
+  if (isIntact && storedChecksum === (yield* computeBackupChecksum(db))) return;
   throw new StoreError(`${path}: the backup is damaged: it doesn't match its checksum`);
 }
 
@@ -69,7 +68,7 @@ export function verifyBackup(db: DatabaseSync, path: string): void {
   }
 }
 
-function* backupChecksum(db: DatabaseSync): Steps<number> {
+function* computeBackupChecksum(db: DatabaseSync): Steps<number> {
   const schema = db.prepare(
     "SELECT name, sql FROM sqlite_schema WHERE type = 'table' ORDER BY name",
   )
@@ -86,7 +85,7 @@ function* backupChecksum(db: DatabaseSync): Steps<number> {
         const data = value instanceof Uint8Array ? value : `${typeof value} ${value}\n`;
         checksum = crc32(data, checksum);
       }
-      if (++count % STEP_ROWS === 0) yield;
+      if (++count % ROWS_PER_STEP === 0) yield;
     }
   }
   return checksum;

@@ -5,7 +5,7 @@
 
 import { Worker } from "node:worker_threads";
 
-const PROGRAM = `
+const WORKER_SOURCE = `
   const { parentPort } = require("node:worker_threads");
   const { DatabaseSync } = require("node:sqlite");
   parentPort.on("message", ({ path, sql }) => {
@@ -53,7 +53,7 @@ export class CheckpointThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(PROGRAM, { eval: true });
+    const worker = new Worker(WORKER_SOURCE, { eval: true });
     worker.on("message", () => this.#finish());
     worker.on("error", () => {
       this.#isUsable = false;

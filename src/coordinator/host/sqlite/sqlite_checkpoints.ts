@@ -1,6 +1,7 @@
 /**
  * Copies a store's write-ahead log (WAL) to its main file. SQLite's automatic checkpoints are off,
- * because each checkpoint needs a stamp. `sqlite_stamp.ts` explains the three steps.
+ * because each checkpoint needs a stamp: a record that ties the main file to its WAL. See
+ * `sqlite_stamp.ts`.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -14,8 +15,8 @@ import { newStampId, readMainStamp, readStamp, type Stamp, writeStamp } from "./
 import type { Transactions } from "./sqlite_transactions.ts";
 
 /**
- * The number of WAL frames that triggers a checkpoint: SQLite's default, and a number that fits
- * into the reserve.
+ * The number of WAL frames that triggers a checkpoint: normally SQLite's default, and on a full
+ * disk few enough to fit into the reserved space.
  */
 const CHECKPOINT_FRAMES = 1000;
 const CHECKPOINT_FRAMES_WHEN_FULL = 16;
@@ -24,14 +25,14 @@ const CHECKPOINT_FRAMES_WHEN_FULL = 16;
 const STAMP_FRAMES = 1;
 
 /** If a reader has held back more frames than this, the worker thread copies them. */
-const BLOCKING_FRAMES_MAX = 2500;
+const MAX_BLOCKING_FRAMES = 2500;
 
 /**
  * The WAL's size limit after a checkpoint. A larger WAL shrinks by this much at a time, since
  * freeing space is slow too.
  */
-const WAL_BYTES = 16 * 1024 * 1024;
-const WAL_BYTES_WHEN_FULL = 128 * 1024;
+const MAX_WAL_BYTES = 16 * 1024 * 1024;
+const MAX_WAL_BYTES_WHEN_FULL = 128 * 1024;
 
 export interface CheckpointListener {
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
@@ -51,16 +52,16 @@ export class Checkpointer {
   readonly #listener: CheckpointListener;
   readonly #thread = new CheckpointThread();
   /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
-  #mainId: string;
-  #stampId: string;
+  #mainStampId: string;
+  #latestStampId: string;
   /**
    * The state of the latest stamp, or null if this process hasn't written one since the main file
    * was complete.
    */
   #stampState: Stamp["state"] | null = null;
-  #cookie: number;
+  #schemaCookie: number;
   /** The WAL's end when a checkpoint was last incomplete, or null if the latest one completed. */
-  #blockedAt: number | null = null;
+  #blockedAtFrame: number | null = null;
   /** The number of frames that fill half of the file size limit. */
   #limitFrames = Infinity;
 
@@ -70,21 +71,21 @@ export class Checkpointer {
     this.#transactions = connection.transactions;
     this.#space = space;
     this.#listener = listener;
-    this.#mainId = readMainStamp(connection.realPath).id;
-    this.#stampId = readStamp(this.#db).id;
-    this.#cookie = pragma(this.#db, "schema_version");
+    this.#mainStampId = readMainStamp(connection.realPath).id;
+    this.#latestStampId = readStamp(this.#db).id;
+    this.#schemaCookie = pragma(this.#db, "schema_version");
     this.#transactions.onWalTruncated = () => this.#stampState = null;
     this.readFileSizeLimit();
   }
 
   /** The stamps that the main file may have. */
   get stampIds(): readonly string[] {
-    return [this.#mainId, this.#stampId];
+    return [this.#mainStampId, this.#latestStampId];
   }
 
   /** The main file's schema cookie, or null if it is unknown. */
   get mainCookie(): number | null {
-    return this.#stampState === null || this.#blockedAt !== null ? null : this.#cookie;
+    return this.#stampState === null || this.#blockedAtFrame !== null ? null : this.#schemaCookie;
   }
 
   /** Whether the worker thread is copying. */
@@ -100,15 +101,15 @@ export class Checkpointer {
   /** Whether the WAL has grown enough for a checkpoint. Checked after every commit. */
   get isDue(): boolean {
     const { log, checkpointed } = this.#transactions.wal;
-    if (this.#blockedAt !== null) return log - this.#blockedAt >= CHECKPOINT_FRAMES;
+    if (this.#blockedAtFrame !== null) return log - this.#blockedAtFrame >= CHECKPOINT_FRAMES;
     const frames = this.#space.isShort ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
     return log - checkpointed >= Math.min(frames, this.#limitFrames);
   }
 
   /** Whether the latest checkpoint was incomplete, or left a WAL that should shrink. */
   get isUnfinished(): boolean {
-    return this.#blockedAt !== null || this.#stampState !== "open" ||
-      this.#connection.walBytes > WAL_BYTES;
+    return this.#blockedAtFrame !== null || this.#stampState !== "open" ||
+      this.#connection.walBytes > MAX_WAL_BYTES;
   }
 
   /** Rereads the file size limit, which can be changed from outside. */
@@ -116,12 +117,9 @@ export class Checkpointer {
     this.#limitFrames = fileSizeLimit() / this.#connection.pageBytes / 2;
   }
 
-  /**
-   * Records that another connection has copied the WAL's stamp, so that the main file claims to be
-   * complete.
-   */
+  /** Records that another connection has checkpointed, so the main file now looks complete. */
   noteOtherCheckpoint(): void {
-    if (this.#blockedAt === null) this.#stampState = null;
+    if (this.#blockedAtFrame === null) this.#stampState = null;
   }
 
   /** Commits `write`, after making sure that the main file is marked as needing the WAL. */
@@ -129,19 +127,20 @@ export class Checkpointer {
     if (this.#stampState === null) this.#checkpoint("open");
     // A checkpoint copies only the latest frame of each page. The worker's checkpoint therefore
     // leaves the main file's stamp unchanged, unless it copies everything.
-    if (this.#stampState === "open" && this.#blockedAt === null) this.#transactions.commit(write);
-    else this.#commitStamp("open", write);
+    if (this.#stampState === "open" && this.#blockedAtFrame === null) {
+      this.#transactions.commit(write);
+    } else this.#commitStamp("open", write);
   }
 
-  /** Copies as much as readers allow, in the worker thread if that would take long. */
+  /** Copies as many frames as readers allow, in the worker thread if that would take long. */
   run(): void {
     const { log, checkpointed } = this.#transactions.wal;
-    const isLong = this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX;
+    const isLong = this.#blockedAtFrame !== null && log - checkpointed > MAX_BLOCKING_FRAMES;
     if (isLong && this.#thread.isUsable) this.#checkpointInBackground();
     else this.#checkpoint("open");
   }
 
-  /** Copies in this thread, even if the disk is full. */
+  /** Checkpoints in this thread, even if the disk is full. */
   emptyWal(): void {
     try {
       this.#checkpoint("open");
@@ -164,24 +163,23 @@ export class Checkpointer {
     this.#thread.close();
   }
 
-  /** @param end The state of the stamp afterwards. */
-  #checkpoint(end: "open" | "closed"): void {
-    if (this.#stampId === this.#mainId) this.#stampId = newStampId();
-    const keptBytes = this.#space.isShort
-      ? WAL_BYTES_WHEN_FULL
-      : Math.max(WAL_BYTES, this.#connection.walBytes - WAL_BYTES);
-    this.#listener.onCheckpoint(this.#stampId);
+  #checkpoint(finalState: "open" | "closed"): void {
+    if (this.#latestStampId === this.#mainStampId) this.#latestStampId = newStampId();
+    const walLimitBytes = this.#space.isShort
+      ? MAX_WAL_BYTES_WHEN_FULL
+      : Math.max(MAX_WAL_BYTES, this.#connection.walBytes - MAX_WAL_BYTES);
+    this.#listener.onCheckpoint(this.#latestStampId);
     try {
-      this.#commitStamp(end === "open" ? "partial" : "closed");
-      this.#blockedAt = this.#transactions.wal.log;
+      this.#commitStamp(finalState === "open" ? "partial" : "closed");
+      this.#blockedAtFrame = this.#transactions.wal.log;
       try {
         if (this.#copyWal()) {
-          this.#mainId = this.#stampId;
-          this.#blockedAt = null;
+          this.#mainStampId = this.#latestStampId;
+          this.#blockedAtFrame = null;
         }
       } finally {
-        this.#db.exec(`PRAGMA journal_size_limit = ${keptBytes}`);
-        if (end === "open") this.#commitStamp("open");
+        this.#db.exec(`PRAGMA journal_size_limit = ${walLimitBytes}`);
+        if (finalState === "open") this.#commitStamp("open");
       }
     } finally {
       this.#listener.onCheckpoint(null);
@@ -189,18 +187,18 @@ export class Checkpointer {
   }
 
   #commitStamp(state: Stamp["state"], write?: () => void): void {
-    let cookie = this.#cookie;
+    let cookie = this.#schemaCookie;
     this.#transactions.commit(() => {
       if (this.#stampState === null) addOptionalTables(this.#db);
       write?.();
-      writeStamp(this.#db, { id: this.#stampId, previous: this.#mainId, state });
+      writeStamp(this.#db, { id: this.#latestStampId, previous: this.#mainStampId, state });
       cookie = pragma(this.#db, "schema_version");
     });
-    this.#cookie = cookie;
+    this.#schemaCookie = cookie;
     this.#stampState = state;
   }
 
-  /** Returns whether the main file has everything. */
+  /** Runs a passive checkpoint, and returns whether it copied every frame. */
   #copyWal(): boolean {
     try {
       const { busy, log, checkpointed } = this.#db.prepare("PRAGMA wal_checkpoint(PASSIVE)").get()!;
@@ -212,13 +210,13 @@ export class Checkpointer {
 
   #checkpointInBackground(): void {
     const transactions = this.#transactions;
-    const before = transactions.wal.checkpointed;
+    const checkpointedBefore = transactions.wal.checkpointed;
     const sql = `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)`;
     this.#thread.run(this.#connection.realPath, sql, () => {
       if (!this.#db.isOpen || transactions.lost !== null) return;
       transactions.rollBack(); // The WAL's position can only be read between transactions.
-      this.#blockedAt = transactions.wal.log;
-      if (transactions.wal.checkpointed > before) this.#listener.onBackgroundProgress();
+      this.#blockedAtFrame = transactions.wal.log;
+      if (transactions.wal.checkpointed > checkpointedBefore) this.#listener.onBackgroundProgress();
       transactions.holdWriteLock();
     });
   }

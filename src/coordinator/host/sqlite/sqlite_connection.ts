@@ -9,7 +9,13 @@
 import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { dropChecksum, hasChecksum, verifyBackup } from "./sqlite_backup.ts";
-import { damagedError, IN_USE, mayBeFull, openingError, storeError } from "./sqlite_errors.ts";
+import {
+  damagedError,
+  mayBeFull,
+  openingError,
+  storeError,
+  StoreInUseError,
+} from "./sqlite_errors.ts";
 import { isOpenHere, lockWal, trackOpen } from "./sqlite_open.ts";
 import {
   pathExists,
@@ -39,8 +45,8 @@ import {
 import { Transactions } from "./sqlite_transactions.ts";
 
 /** How long to wait for SQLite's write lock, which readers may hold briefly. */
-const BUSY_MS = 50;
-const OPENING_BUSY_MS = 200;
+const BUSY_TIMEOUT_MS = 50;
+const OPENING_BUSY_TIMEOUT_MS = 200;
 
 /** The settings of every connection that writes or checkpoints. */
 export const SETTINGS = `
@@ -95,51 +101,56 @@ export class WriterConnection {
     start: (connection: WriterConnection) => T,
   ): T {
     const existed = path === IN_MEMORY || pathExists(path);
-    let found: PreparedFiles | null = null;
+    let preparedFiles: PreparedFiles | null = null;
     const attempt = (isExclusive: boolean): T => {
-      if (path !== IN_MEMORY) found ??= prepareFiles(path, options.fresh ?? false);
-      using undo = new DisposableStack();
-      const connection = new WriterConnection(path, found, options, isExclusive);
-      undo.defer(() => connection.close());
-      const started = start(connection);
-      undo.move();
-      return started;
+      if (path !== IN_MEMORY) preparedFiles ??= prepareFiles(path, options.fresh ?? false);
+      using cleanup = new DisposableStack();
+      const connection = new WriterConnection(path, preparedFiles, options, isExclusive);
+      cleanup.defer(() => connection.close());
+      const result = start(connection);
+      cleanup.move();
+      return result;
     };
     try {
       return existed ? retryIfFull(path, attempt) : attempt(false);
     } catch (error) {
-      const described = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
-      const isForeign = existed || described.message.endsWith(IN_USE);
-      if (!isForeign) removeFiles(path, found === null ? [""] : ["", "-wal", "-shm", "-journal"]);
-      if (found !== null) restoreWal(found);
-      throw described;
+      const storeFailure = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
+      const mustKeepFiles = existed || storeFailure instanceof StoreInUseError;
+      if (!mustKeepFiles) {
+        removeFiles(path, preparedFiles === null ? [""] : ["", "-wal", "-shm", "-journal"]);
+      }
+      if (preparedFiles !== null) restoreWal(preparedFiles);
+      throw storeFailure;
     }
   }
 
   private constructor(
     path: string,
-    found: PreparedFiles | null,
+    preparedFiles: PreparedFiles | null,
     { fresh }: FileOptions,
     isExclusive: boolean,
   ) {
     using resources = new DisposableStack();
-    const db = resources.use(new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_MS }));
-    if (found !== null) resources.use(trackOpen(path));
+    const db = resources.use(
+      new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_TIMEOUT_MS }),
+    );
+    if (preparedFiles !== null) resources.use(trackOpen(path));
     this.path = path;
-    this.realPath = found === null ? path : realpathSync(path);
+    this.realPath = preparedFiles === null ? path : realpathSync(path);
     this.db = db;
-    this.warnings = [...found?.warnings ?? []];
+    this.warnings = [...preparedFiles?.warnings ?? []];
     this.#isExclusive = isExclusive;
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
     // This pragma writes to the file immediately, so only set it on an empty one.
-    if (!found?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
+    if (!preparedFiles?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
     db.exec(SETTINGS);
     if (usesWal(db)) this.#lock(resources);
     db.exec("BEGIN IMMEDIATE");
     this.isNew = createIfEmpty(db);
     this.pageBytes = pragma(db, "page_size");
-    this.isOlderCopy = (found?.incomplete ?? null) !== null || isCopyOfRunning(db, this.realPath);
-    const isTruncated = found?.hasStore && !walBytes(this.realPath) &&
+    this.isOlderCopy = (preparedFiles?.incomplete ?? null) !== null ||
+      isCopyOfRunning(db, this.realPath);
+    const isTruncated = preparedFiles?.hasStore && !walBytes(this.realPath) &&
       Deno.statSync(path).size % this.pageBytes !== 0;
     if (isTruncated) throw damagedError(path);
     checkContents(db, path);
@@ -148,7 +159,7 @@ export class WriterConnection {
       dropChecksum(db);
     }
     if (readFormat(db, path) === 1) {
-      if (!fresh && isBeforeFirstCheckpoint(db)) this.warnings.push(mayBeIncomplete(path));
+      if (!fresh && isBeforeFirstCheckpoint(db)) this.warnings.push(formatIncompleteWarning(path));
       migrate(db);
     }
     this.transactions = new Transactions(db, path, this.realPath);
@@ -173,9 +184,9 @@ export class WriterConnection {
       transactions.startWal();
       this.#lock(this.#resources);
     }
-    db.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    db.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
     if (!this.#isExclusive) {
-      const options = { readOnly: true, timeout: OPENING_BUSY_MS };
+      const options = { readOnly: true, timeout: OPENING_BUSY_TIMEOUT_MS };
       this.#checkpointBlocker = new DatabaseSync(this.realPath, options);
       this.#checkpointBlocker.exec("SELECT 1 FROM store");
     }
@@ -221,7 +232,7 @@ function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
   }
 }
 
-function mayBeIncomplete(path: string): string {
+function formatIncompleteWarning(path: string): string {
   return `${path} has no members or messages. If it is a copy of an earlier version's store that had some, ` +
     `it lacks ${path}-wal: stop the coordinator, and copy both files`;
 }

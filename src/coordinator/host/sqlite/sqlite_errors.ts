@@ -7,47 +7,53 @@ import { TransientError } from "../../../os/transient_error.ts";
 import { directoryPrefix } from "../../../persistent/host/file_paths.ts";
 import { ChecksumError } from "./row_checksum.ts";
 
-/** Reasons that several errors map to. */
-const DAMAGED = "the store is damaged";
+const DAMAGED_REASON = "the store is damaged";
 export const IN_USE = "another process is using this store";
 export const DISK_FULL = "the disk is full";
-const IO_ERROR = "the disk can't be read or written";
+const IO_ERROR_REASON = "the disk can't be read or written";
 
 /** How to report one of SQLite's errors. Deno exposes its message, but not its code. */
-interface Failure {
+interface ErrorMapping {
   readonly pattern: RegExp;
   readonly reason: string;
   /** Whether a retry may succeed. */
   readonly isTransient: boolean;
 }
 
-/** SQLite doesn't report why it can't open a file for writing. See {@linkcode accessError}. */
-const NO_ACCESS = /^(unable to open database file|attempt to write a readonly database)/;
+/** SQLite doesn't report why it can't open a file for writing. See {@linkcode diagnoseAccess}. */
+const NO_ACCESS_PATTERN = /^(unable to open database file|attempt to write a readonly database)/;
 
-const FAILURES: readonly Failure[] = [
+const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   {
     pattern: /^(database is locked|locking protocol)/,
     reason: IN_USE,
     isTransient: true,
   },
   { pattern: /^database or disk is full/, reason: DISK_FULL, isTransient: true },
-  { pattern: /^disk I\/O error/, reason: IO_ERROR, isTransient: true },
+  { pattern: /^disk I\/O error/, reason: IO_ERROR_REASON, isTransient: true },
   { pattern: /^out of memory/, reason: "out of memory", isTransient: true },
-  { pattern: NO_ACCESS, reason: "the file can't be opened for writing", isTransient: true },
+  { pattern: NO_ACCESS_PATTERN, reason: "the file can't be opened for writing", isTransient: true },
   {
     pattern: /^(database disk image is malformed|file is not a database)/,
-    reason: DAMAGED,
+    reason: DAMAGED_REASON,
     isTransient: false,
   },
   {
     pattern: /^(malformed database schema|no such (column|table))/,
-    reason: DAMAGED,
+    reason: DAMAGED_REASON,
     isTransient: false,
   },
 ];
 
 /** An error whose message is ready for the user. */
 export class StoreError extends Error {}
+
+/** Another process holds a lock on the store. */
+export class StoreInUseError extends StoreError {
+  constructor(path: string, cause: unknown = new TransientError(IN_USE)) {
+    super(`${path}: ${IN_USE}`, { cause });
+  }
+}
 
 /** The ways in which a copy of a store can be incomplete. */
 export type Incompleteness = "missing-wal" | "foreign-wal" | "empty";
@@ -81,7 +87,7 @@ export function repairCommand(path: string): string {
 /** Returns the error for damage that needs a repair or a restore. */
 export function damagedError(path: string, cause?: unknown): StoreError {
   const detail = cause instanceof ChecksumError ? ": a row doesn't match its checksum" : "";
-  const message = `${path}: ${DAMAGED}${detail}; ${repairCommand(path)} saves what is left`;
+  const message = `${path}: ${DAMAGED_REASON}${detail}; ${repairCommand(path)} saves what is left`;
   return new StoreError(message, { cause });
 }
 
@@ -95,10 +101,11 @@ export function storeError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
   const [sqliteMessage] = (error as Error).message.split("\n");
   const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
-  const failure = FAILURES.find(({ pattern }) => pattern.test(sqliteMessage!));
-  if (isUnreadable || failure?.reason === DAMAGED) return damagedError(path, error);
-  const cause = failure?.isTransient ? new TransientError(sqliteMessage, { cause: error }) : error;
-  return new StoreError(`${path}: ${failure?.reason ?? sqliteMessage}`, { cause });
+  const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test(sqliteMessage!));
+  if (isUnreadable || mapping?.reason === DAMAGED_REASON) return damagedError(path, error);
+  const cause = mapping?.isTransient ? new TransientError(sqliteMessage, { cause: error }) : error;
+  if (mapping?.reason === IN_USE) return new StoreInUseError(path, cause);
+  return new StoreError(`${path}: ${mapping?.reason ?? sqliteMessage}`, { cause });
 }
 
 /** Like `storeError`, for a file system error. */
@@ -112,12 +119,12 @@ export function fileError(error: unknown, path: string): Error {
  * closed.
  */
 export function openingError(error: unknown, path: string): Error {
-  return (isNoAccess(error) ? accessError(path) : null) ?? storeError(error, path);
+  return (isNoAccess(error) ? diagnoseAccess(path) : null) ?? storeError(error, path);
 }
 
 /** Whether SQLite couldn't create one of a store's files, or open it for writing. */
 export function isNoAccess(error: unknown): boolean {
-  return NO_ACCESS.test((error as Error).message);
+  return NO_ACCESS_PATTERN.test((error as Error).message);
 }
 
 /**
@@ -125,8 +132,8 @@ export function isNoAccess(error: unknown): boolean {
  * error.
  */
 export function mayBeFull(error: unknown): boolean {
-  const failure = FAILURES.find(({ pattern }) => pattern.test((error as Error).message));
-  return failure?.reason === DISK_FULL || failure?.reason === IO_ERROR;
+  const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test((error as Error).message));
+  return mapping?.reason === DISK_FULL || mapping?.reason === IO_ERROR_REASON;
 }
 
 /**
@@ -145,13 +152,13 @@ export function writeError(file: string): Error | null {
   }
 }
 
-/** @throws {Error} the first {@linkcode writeError} of a store's files. */
+/** @throws {Error} if {@linkcode probeWritable} fails for any of a store's files. */
 export function requireWritable(path: string): void {
-  const error = storeWriteError(path);
+  const error = probeStoreWritable(path);
   if (error !== null) throw error;
 }
 
-function storeWriteError(path: string): Error | null {
+function probeStoreWritable(path: string): Error | null {
   let error = writeError(path);
   const realPath = existsSync(path) ? realpathSync(path) : path;
   for (const suffix of ["-wal", "-shm", "-journal"]) error ??= writeError(realPath + suffix);
@@ -159,8 +166,8 @@ function storeWriteError(path: string): Error | null {
 }
 
 /** Returns why SQLite can't write to a closed store or create its files, or null if it can now. */
-function accessError(path: string): Error | null {
-  const error = storeWriteError(path);
+function diagnoseAccess(path: string): Error | null {
+  const error = probeStoreWritable(path);
   if (error !== null) return error;
   try {
     Deno.openSync(path, { write: true, create: true }).close();
@@ -171,7 +178,9 @@ function accessError(path: string): Error | null {
   }
 }
 
-function describeWriteError(error: unknown, file: string, ifForbidden: string): StoreError {
-  const reason = error instanceof Deno.errors.PermissionDenied ? ifForbidden : fileReason(error);
+function describeWriteError(error: unknown, file: string, permissionReason: string): StoreError {
+  const reason = error instanceof Deno.errors.PermissionDenied
+    ? permissionReason
+    : fileReason(error);
   return new StoreError(`${file}: ${reason}`, { cause: error });
 }

@@ -21,8 +21,7 @@ import { describeSizeLimit, DiskSpace } from "./sqlite_space.ts";
 import { readStamp, writeStamp } from "./sqlite_stamp.ts";
 import type { Transactions } from "./sqlite_transactions.ts";
 
-/** The parts that only a store on disk has. */
-interface Disk {
+interface DiskComponents {
   readonly guard: FileGuard;
   readonly checkpointer: Checkpointer;
 }
@@ -56,14 +55,14 @@ export class StoreFile {
   readonly #connection: WriterConnection;
   readonly #transactions: Transactions;
   /** Null for an in-memory store, and until the store is loaded. */
-  #disk: Disk | null = null;
+  #disk: DiskComponents | null = null;
   #writeFailure: string | null = null;
 
   /**
    * Opens or creates the store at `path`, and migrates an earlier format.
    *
    * @param load Reads the store, and may write to it. If it throws, the store is unchanged.
-   * @throws {Error} as {@linkcode Connection.open} does.
+   * @throws {Error} as {@linkcode WriterConnection.open} does.
    */
   static open<T>(path: string, options: FileOptions, load: (file: StoreFile) => T): T {
     return WriterConnection.open(path, options, (connection) => {
@@ -128,11 +127,11 @@ export class StoreFile {
       }
       this.#writeFailure = null;
     } catch (error) {
-      const described = this.#describe(error);
-      this.#writeFailure = described.message;
-      throw described;
+      const storeFailure = this.#toStoreError(error);
+      this.#writeFailure = storeFailure.message;
+      throw storeFailure;
     } finally {
-      // When space is short, checkpoint now: it needs the reserve, which `endBatch` reclaims.
+      // When space is short, checkpoint now, before `endBatch` reclaims the reserve that it needs.
       if (this.space.isShort) this.#prepareNextTransaction();
       else this.afterCommit(this.#prepareNextTransaction);
       this.space.endBatch();
@@ -140,7 +139,7 @@ export class StoreFile {
   }
 
   #commit(write: () => void): void {
-    if (this.#check() === "moved") {
+    if (this.#checkFiles() === "moved") {
       throw new Error("moved or deleted; put it back, or restart the coordinator");
     }
     if (this.#disk === null) this.#transactions.commit(write);
@@ -153,10 +152,10 @@ export class StoreFile {
     if (this.#writeFailure === null && this.#disk?.checkpointer.isDue) this.checkpoint();
   };
 
-  #describe(error: unknown): Error {
+  #toStoreError(error: unknown): Error {
     const { walBytes, pageBytes } = this.#connection;
-    const largest = Math.max(this.#disk?.guard.mainBytes ?? 0, walBytes);
-    const isAtLimit = mayBeFull(error) && largest + pageBytes > fileSizeLimit();
+    const largestFileBytes = Math.max(this.#disk?.guard.mainBytes ?? 0, walBytes);
+    const isAtLimit = mayBeFull(error) && largestFileBytes + pageBytes > fileSizeLimit();
     return isAtLimit
       ? transientError(this.path, describeSizeLimit())
       : storeError(error, this.path);
@@ -166,10 +165,10 @@ export class StoreFile {
 
   /** @throws {StoreLostError} if the files no longer hold this store. */
   verify(): void {
-    this.#check();
+    this.#checkFiles();
   }
 
-  #check(isThorough: boolean = false): "moved" | "present" {
+  #checkFiles(isThorough: boolean = false): "moved" | "present" {
     const transactions = this.#transactions;
     if (transactions.lost !== null) throw transactions.lost;
     if (this.#disk === null) return "present";
@@ -185,9 +184,9 @@ export class StoreFile {
       minBytes: () => Math.min(guard.mainBytes, pragma(this.db, "page_count") * pageBytes),
     };
     try {
-      const found = guard.check(expected, isThorough);
-      if (found === "checkpointed") checkpointer.noteOtherCheckpoint();
-      return found === "moved" ? "moved" : "present";
+      const fileState = guard.check(expected, isThorough);
+      if (fileState === "checkpointed") checkpointer.noteOtherCheckpoint();
+      return fileState === "moved" ? "moved" : "present";
     } catch (error) {
       if (error instanceof StoreLostError) transactions.lost = error;
       throw error;
@@ -205,7 +204,7 @@ export class StoreFile {
     if (this.#disk === null) return;
     const { guard, checkpointer } = this.#disk;
     try {
-      if (this.#check(true) === "moved") return;
+      if (this.#checkFiles(true) === "moved") return;
       guard.checkIndex();
     } catch (error) {
       if (error instanceof StoreLostError) throw this.#transactions.lost = error;
@@ -213,12 +212,12 @@ export class StoreFile {
     }
     checkpointer.readFileSizeLimit();
     if (checkpointer.isUnfinished) this.checkpoint();
-    if (this.#writeFailure !== null) this.#probe();
+    if (this.#writeFailure !== null) this.#probeWrite();
     this.space.maintain();
   }
 
   /** Tests whether writes work again. */
-  #probe(): void {
+  #probeWrite(): void {
     try {
       this.transact(() => writeStamp(this.db, readStamp(this.db)));
     } catch {
@@ -230,7 +229,7 @@ export class StoreFile {
   checkpoint(): void {
     if (this.#disk === null || this.#disk.checkpointer.isBusy) return;
     try {
-      if (this.#check(true) === "moved") return;
+      if (this.#checkFiles(true) === "moved") return;
       this.#disk.checkpointer.run();
     } catch (error) {
       // No data is lost, and the next transaction reports the failure if it persists.
@@ -244,10 +243,10 @@ export class StoreFile {
   #emptyWal(): void {
     if (this.#disk === null || this.#disk.checkpointer.isBusy) return;
     try {
-      if (this.#check(true) === "moved") return;
+      if (this.#checkFiles(true) === "moved") return;
       this.#disk.checkpointer.emptyWal();
     } catch {
-      // The next transaction reports it.
+      // The next transaction reports the failure.
     }
     this.#transactions.holdWriteLock();
   }
@@ -257,14 +256,14 @@ export class StoreFile {
   /** Closes the file. If it is intact and has no readers, the main file is then complete. */
   close(): void {
     if (!this.db.isOpen) return;
-    const isCheckpointed = this.#disk !== null && this.#finish(this.#disk.checkpointer);
+    const isCheckpointed = this.#disk !== null && this.#runFinalCheckpoint(this.#disk.checkpointer);
     this.#disk?.checkpointer.close();
     this.#connection.close(isCheckpointed);
     this.space.reclaim();
   }
 
   /** Runs the final checkpoint. Returns false if it fails or would write into another store. */
-  #finish(checkpointer: Checkpointer): boolean {
+  #runFinalCheckpoint(checkpointer: Checkpointer): boolean {
     if (!this.#mayCheckpoint()) return false;
     try {
       this.space.beforeClosing();
@@ -277,7 +276,7 @@ export class StoreFile {
 
   #mayCheckpoint(): boolean {
     try {
-      return this.#check(true) === "present";
+      return this.#checkFiles(true) === "present";
     } catch {
       return this.#transactions.lost?.canCheckpoint ?? false;
     }

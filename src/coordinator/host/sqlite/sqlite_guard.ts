@@ -8,7 +8,7 @@ import { StoreError } from "./sqlite_errors.ts";
 import { fileIdentity } from "./sqlite_open.ts";
 import { hasFrame, readMainStamp, WAL } from "./sqlite_stamp.ts";
 
-/** The files permanently no longer hold the store that this process has open. */
+/** A fatal error: the files no longer hold the store that this process has open. */
 export class StoreLostError extends StoreError {
   /** Whether the open files are intact, so that a checkpoint saves everything. */
   readonly canCheckpoint: boolean;
@@ -37,10 +37,10 @@ export class FileGuard {
   readonly #realPath: string;
   readonly #walPath: string;
   readonly #wal: Deno.FsFile;
-  readonly #walIno: number | null;
-  readonly #shm: string | null;
+  readonly #walInode: number | null;
+  readonly #shmIdentity: string | null;
   /** The main file's metadata at the last successful check. */
-  #main: Deno.FileInfo;
+  #mainInfo: Deno.FileInfo;
 
   /** @param wal The WAL, open for reading. */
   constructor(path: string, realPath: string, wal: Deno.FsFile) {
@@ -48,19 +48,19 @@ export class FileGuard {
     this.#realPath = realPath;
     this.#walPath = `${realPath}-wal`;
     this.#wal = wal;
-    this.#walIno = wal.statSync().ino;
-    this.#shm = fileIdentity(`${realPath}-shm`);
-    this.#main = Deno.statSync(path);
+    this.#walInode = wal.statSync().ino;
+    this.#shmIdentity = fileIdentity(`${realPath}-shm`);
+    this.#mainInfo = Deno.statSync(path);
   }
 
   /** The size of the main file at the last check. */
   get mainBytes(): number {
-    return this.#main.size;
+    return this.#mainInfo.size;
   }
 
   /** Records that this process has written to the main file. */
   noteCheckpoint(): void {
-    this.#main = this.#statMain() ?? this.#main;
+    this.#mainInfo = this.#statMain() ?? this.#mainInfo;
   }
 
   /**
@@ -75,27 +75,29 @@ export class FileGuard {
     const main = this.#statMain();
     if (main === null) return "moved";
     const frameBytes = WAL.frameHeaderBytes + expected.pageBytes;
-    const lastFrame = WAL.headerBytes + (expected.frames - 1) * frameBytes;
+    const lastFrameOffset = WAL.headerBytes + (expected.frames - 1) * frameBytes;
     // Seek instead of `stat`: after a `stat`, Linux gives the next write a new timestamp, which
     // makes its sync slower.
-    if (expected.frames > 0 && this.#wal.seekSync(0, Deno.SeekMode.End) < lastFrame + frameBytes) {
-      throw this.#overwritten(`${this.#path}-wal was truncated`);
+    if (
+      expected.frames > 0 && this.#wal.seekSync(0, Deno.SeekMode.End) < lastFrameOffset + frameBytes
+    ) {
+      throw this.#overwrittenError(`${this.#path}-wal was truncated`);
     }
     let isCheckpointed = false;
     if (
-      isThorough || main.size !== this.#main.size ||
-      main.mtime?.getTime() !== this.#main.mtime?.getTime()
+      isThorough || main.size !== this.#mainInfo.size ||
+      main.mtime?.getTime() !== this.#mainInfo.mtime?.getTime()
     ) {
       isCheckpointed = this.#checkMain(main, expected);
-      if (expected.frames > 0 && !hasFrame(this.#wal, lastFrame)) {
-        throw this.#overwritten(`${this.#path}-wal was overwritten`);
+      if (expected.frames > 0 && !hasFrame(this.#wal, lastFrameOffset)) {
+        throw this.#overwrittenError(`${this.#path}-wal was overwritten`);
       }
-      this.#main = main;
+      this.#mainInfo = main;
     }
-    const isAtPath = isThorough
-      ? statOrNull(this.#walPath)?.ino === this.#walIno
+    const isWalAtPath = isThorough
+      ? statOrNull(this.#walPath)?.ino === this.#walInode
       : existsSync(this.#walPath);
-    if (!isAtPath) throw this.#deleted("wal");
+    if (!isWalAtPath) throw this.#deletedError("wal");
     return isCheckpointed ? "checkpointed" : "unchanged";
   }
 
@@ -105,12 +107,14 @@ export class FileGuard {
    * @throws {StoreLostError}
    */
   checkIndex(): void {
-    if (fileIdentity(`${this.#realPath}-shm`) !== this.#shm) throw this.#deleted("shm");
+    if (fileIdentity(`${this.#realPath}-shm`) !== this.#shmIdentity) {
+      throw this.#deletedError("shm");
+    }
   }
 
   /**
-   * Checks the file's contents, because `touch` and checkpoints change its timestamp too. Returns
-   * whether it claims to be complete.
+   * Checks the main file's stamp, since a new timestamp may only be due to `touch` or a checkpoint.
+   * Returns whether the stamp marks the file as complete.
    */
   #checkMain(main: Deno.FileInfo, { stampIds, cookie, minBytes }: ExpectedFiles): boolean {
     // A read may be torn by the checkpoint of another thread or process.
@@ -121,24 +125,25 @@ export class FileGuard {
           return state !== "partial";
         }
       } catch (error) {
-        // Without a free descriptor or permission, leave it to the next check.
+        // The file can't be opened right now (no descriptor or permission), which proves nothing.
         if (/^unable to open/.test((error as Error).message)) throw error;
       }
     }
-    throw this.#overwritten("the file was overwritten or truncated");
+    throw this.#overwrittenError("the file was overwritten or truncated");
   }
 
   #statMain(): Deno.FileInfo | null {
     const main = statOrNull(this.#path);
-    return main?.ino === this.#main.ino && main.dev === this.#main.dev ? main : null;
+    return main?.ino === this.#mainInfo.ino && main.dev === this.#mainInfo.dev ? main : null;
   }
 
-  #overwritten(what: string): StoreLostError {
-    const reason = `${what} while the coordinator was running. Stop it before you restore a store`;
+  #overwrittenError(problem: string): StoreLostError {
+    const reason =
+      `${problem} while the coordinator was running. Stop it before you restore a store`;
     return new StoreLostError(this.#path, reason, false);
   }
 
-  #deleted(suffix: string): StoreLostError {
+  #deletedError(suffix: string): StoreLostError {
     const reason = `${this.#path}-${suffix} was deleted or replaced while the coordinator was ` +
       "running. Start it again";
     return new StoreLostError(this.#path, reason, true);

@@ -52,18 +52,18 @@ import {
 import { IN_MEMORY } from "./sqlite_schema.ts";
 
 /**
- * The most that one cleaning step deletes from a table: more than a disk can write between two
- * steps.
+ * The most that one cleanup step deletes from a table. This is more than can be written between two
+ * steps, so cleanup keeps up.
  */
-const CLEANED_ROWS = 1024;
-const CLEANED_BYTES = 8 * 1024 * 1024;
+const MAX_ROWS_PER_CLEANUP = 1024;
+const MAX_BYTES_PER_CLEANUP = 8 * 1024 * 1024;
 
-/** How many 4 KiB pages to return at a time, and how many must be empty first. */
-const VACUUM_PAGES = 256;
-const EMPTY_PAGES_MAX = 4096;
+/** A vacuum step frees this many 4 KiB pages, once the threshold of empty pages is reached. */
+const PAGES_PER_VACUUM = 256;
+const VACUUM_THRESHOLD_PAGES = 4096;
 
-/** The row limit while space is short, when a step must fit into the reserve. */
-const CLEANED_ROWS_WHEN_FULL = 32;
+/** When disk space is short, a cleanup step must fit into the reserve. */
+const MAX_ROWS_PER_CLEANUP_WHEN_FULL = 32;
 
 /** An upper bound on the overhead of a message and its answer, with typical IDs. */
 const MESSAGE_OVERHEAD_BYTES = 200;
@@ -81,12 +81,12 @@ export interface StoreOptions extends FileOptions {
 export class SqliteMessageLog implements MessageLog, Disposable {
   /** The file, which the host maintains. */
   readonly file: StoreFile;
-  /** The committed state, and the state in the open batch if that changes it. */
-  #state: StoreMetadata;
-  #newState: StoreMetadata | null = null;
+  /** The committed metadata, and the open batch's version if it differs. */
+  #metadata: StoreMetadata;
+  #pendingMetadata: StoreMetadata | null = null;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
-  readonly #index: AnswerIndex;
+  readonly #answerIndex: AnswerIndex;
   readonly #answersKept: number;
   readonly #members = new Map<MemberId, MemberRecord>();
   /** The first and last message that are kept in rows. Infinity and 0 if there are none. */
@@ -95,14 +95,14 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   #lastAt = 0;
   #lastAnswer = 0;
   /** The open batch. Its answers are already in the index. */
-  #messages: Message[] = [];
-  #answers: Answer[] = [];
+  #pendingMessages: Message[] = [];
+  #pendingAnswers: Answer[] = [];
   #answeredAt = 0;
-  readonly #changes = new Map<MemberId, MemberRecord | null>();
+  readonly #memberChanges = new Map<MemberId, MemberRecord | null>();
   /** The limits up to which messages and answers may be deleted. */
-  #prunable = 0;
+  #prunableUpTo = 0;
   #answersBefore = 0;
-  readonly #loaded = new LoadedMessages();
+  readonly #messageCache = new LoadedMessages();
   /**
    * The last result of `firstSince`, cached because a status request repeats the query for each
    * member.
@@ -126,51 +126,57 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#db = db;
     this.#answersKept = answersKept;
     this.#statements = prepareStatements(db);
-    this.#index = new AnswerIndex(answersKept, crypto.getRandomValues(new Uint32Array(1))[0]!);
-    if (fresh || file.isNew) empty(db);
-    this.#state = readMetadata(db);
+    this.#answerIndex = new AnswerIndex(
+      answersKept,
+      crypto.getRandomValues(new Uint32Array(1))[0]!,
+    );
+    if (fresh || file.isNew) resetStore(db);
+    this.#metadata = readMetadata(db);
     if (file.isOlderCopy && !fresh) {
-      this.#state = { ...this.#state, isBackup: true };
-      writeMetadata(db, this.#state);
+      this.#metadata = { ...this.#metadata, isBackup: true };
+      writeMetadata(db, this.#metadata);
     }
     for (const record of readMembers(db)) this.#members.set(record.id, record);
     this.#loadMessages();
-    for (const { request, seq } of this.answers()) this.#index.add(request, seq);
+    for (const { request, seq } of this.answers()) this.#answerIndex.add(request, seq);
     this.#lastAnswer = (this.#statements.lastAnswer.get() as { last: number | null }).last ?? 0;
   }
 
-  get #currentState(): StoreMetadata {
-    return this.#newState ?? this.#state;
+  get #currentMetadata(): StoreMetadata {
+    return this.#pendingMetadata ?? this.#metadata;
   }
 
   /** The store's globally unique name. */
   get store(): string {
-    return this.#currentState.store;
+    return this.#currentMetadata.store;
   }
 
   /** Includes the open batch. */
   get history(): StoreHistory {
-    return this.#currentState.history;
+    return this.#currentMetadata.history;
   }
 
   /** Whether the store is marked as a backup, including the open batch. */
   get isBackup(): boolean {
-    return this.#currentState.isBackup;
+    return this.#currentMetadata.isBackup;
   }
 
-  /** See {@linkcode StoreState.changedAt}. */
+  /** See {@linkcode StoreMetadata.changedAt}. */
   get changedAt(): number {
-    return this.#state.changedAt;
+    return this.#metadata.changedAt;
   }
 
   /** The latest sequence number, including the open batch, or 0 before the first message. */
   get lastSeq(): number {
-    return Math.max(this.#messages.at(-1)?.seq ?? this.#lastSeq, this.#currentState.lastSeq);
+    return Math.max(
+      this.#pendingMessages.at(-1)?.seq ?? this.#lastSeq,
+      this.#currentMetadata.lastSeq,
+    );
   }
 
   /** The time of the latest message, or 0 before the first. */
   get lastAt(): number {
-    return Math.max(this.#messages.at(-1)?.at ?? this.#lastAt, this.#currentState.lastAt);
+    return Math.max(this.#pendingMessages.at(-1)?.at ?? this.#lastAt, this.#currentMetadata.lastAt);
   }
 
   get isInMemory(): boolean {
@@ -185,7 +191,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** The number of messages that members may still need. */
   get kept(): number {
     let kept = Math.max(0, this.#lastSeq - this.#firstSeq + 1);
-    for (const { first, last } of this.#state.history.deletions) {
+    for (const { first, last } of this.#metadata.history.deletions) {
       kept -= Math.max(0, Math.min(last, this.#lastSeq) - Math.max(first, this.#firstSeq) + 1);
     }
     return kept;
@@ -215,16 +221,16 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   saveHistory(store: string, history: StoreHistory): void {
     const lastSeq = Math.max(
-      this.#currentState.lastSeq,
+      this.#currentMetadata.lastSeq,
       ...history.deletions.map(({ last }) => last),
     );
-    this.#newState = { ...this.#currentState, store, history, lastSeq };
+    this.#pendingMetadata = { ...this.#currentMetadata, store, history, lastSeq };
   }
 
   /** Sets the latest sequence number and time, for a store that doesn't have that message. */
   advanceTo(lastSeq: number, lastAt: number): void {
     if (lastSeq < this.lastSeq || (lastSeq === this.lastSeq && lastAt <= this.lastAt)) return;
-    this.#newState = { ...this.#currentState, lastSeq, lastAt };
+    this.#pendingMetadata = { ...this.#currentMetadata, lastSeq, lastAt };
   }
 
   /**
@@ -232,7 +238,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * restore.
    */
   markAsBackup(isBackup: boolean = true): void {
-    this.#newState = { ...this.#currentState, isBackup };
+    this.#pendingMetadata = { ...this.#currentMetadata, isBackup };
   }
 
   reserveSpace(payloadBytes: number): string | null {
@@ -240,7 +246,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   append(message: Message, request: string): void {
-    this.#messages.push(message);
+    this.#pendingMessages.push(message);
     this.remember(request, message.seq, message.at);
   }
 
@@ -249,21 +255,21 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * recorded as deletions.
    */
   appendAll(messages: readonly Message[]): void {
-    for (const message of messages) this.#messages.push(message);
+    for (const message of messages) this.#pendingMessages.push(message);
   }
 
   remember(request: string, seq: number, at: number): void {
-    this.#answers.push({ request, seq });
+    this.#pendingAnswers.push({ request, seq });
     this.#answeredAt = at;
-    this.#index.add(request, seq);
+    this.#answerIndex.add(request, seq);
   }
 
   saveMember(record: MemberRecord): void {
-    this.#changes.set(record.id, record);
+    this.#memberChanges.set(record.id, record);
   }
 
   removeMember(id: MemberId): void {
-    this.#changes.set(id, null);
+    this.#memberChanges.set(id, null);
   }
 
   /**
@@ -271,7 +277,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * records where the sequence continues.
    */
   prune(upTo: number, answersBefore: number): void {
-    this.#prunable = Math.max(this.#prunable, upTo);
+    this.#prunableUpTo = Math.max(this.#prunableUpTo, upTo);
     this.#answersBefore = Math.max(this.#answersBefore, answersBefore);
   }
 
@@ -282,18 +288,23 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * then.
    */
   commit(): void {
-    const messages = this.#messages;
-    const answers = this.#answers;
-    const changes = this.#changes.size === 0 ? [] : [...this.#changes];
-    if (messages.length + answers.length + changes.length === 0 && this.#newState === null) return;
-    let state = this.#currentState;
-    if (answers.length > messages.length || changes.some(([, record]) => record === null)) {
-      state = { ...state, changedAt: Math.max(state.changedAt + 1, Math.floor(this.#answeredAt)) };
+    const messages = this.#pendingMessages;
+    const answers = this.#pendingAnswers;
+    const changes = this.#memberChanges.size === 0 ? [] : [...this.#memberChanges];
+    if (messages.length + answers.length + changes.length === 0 && this.#pendingMetadata === null) {
+      return;
     }
-    this.#newState = null;
-    this.#messages = [];
-    this.#answers = [];
-    if (changes.length > 0) this.#changes.clear();
+    let metadata = this.#currentMetadata;
+    if (answers.length > messages.length || changes.some(([, record]) => record === null)) {
+      metadata = {
+        ...metadata,
+        changedAt: Math.max(metadata.changedAt + 1, Math.floor(this.#answeredAt)),
+      };
+    }
+    this.#pendingMetadata = null;
+    this.#pendingMessages = [];
+    this.#pendingAnswers = [];
+    if (changes.length > 0) this.#memberChanges.clear();
     try {
       this.file.transact(() => {
         insertMessages(this.#statements, messages);
@@ -303,18 +314,18 @@ export class SqliteMessageLog implements MessageLog, Disposable {
           this.#lastAnswer + answers.length,
           this.#answeredAt,
         );
-        if (state !== this.#state) writeMetadata(this.#db, state);
+        if (metadata !== this.#metadata) writeMetadata(this.#db, metadata);
         for (const [id, record] of changes) writeMember(this.#statements, id, record);
       });
     } catch (error) {
-      this.#index.truncate(this.#index.count - answers.length);
+      this.#answerIndex.truncate(this.#answerIndex.count - answers.length);
       throw error;
     }
-    const isNewFormat = state.isBackup !== this.#state.isBackup ||
-      state.lastSeq !== this.#state.lastSeq;
+    const isNewFormat = metadata.isBackup !== this.#metadata.isBackup ||
+      metadata.lastSeq !== this.#metadata.lastSeq;
     // Earlier versions look for the format in the main file only.
     if (isNewFormat) this.file.checkpoint();
-    this.#state = state;
+    this.#metadata = metadata;
     this.#lastAnswer += answers.length;
     for (const [id, record] of changes) {
       if (record === null) this.#members.delete(id);
@@ -327,23 +338,24 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * Deletes some pruned rows, or returns some empty space. A step takes a few milliseconds.
+   * Deletes some pruned rows, or returns some empty space to the file system. A step takes a few
+   * milliseconds.
    *
    * @returns whether there is more to do.
    * @throws {Error} as {@linkcode commit} does.
    */
   clean(): boolean {
     const { oldMessages, oldAnswers, deleteMessages, deleteAnswers } = this.#statements;
-    const prunable = Math.min(this.#prunable, this.#lastSeq - 1);
+    const prunableUpTo = Math.min(this.#prunableUpTo, this.#lastSeq - 1);
     const evictedUpTo = this.#lastAnswer - this.#answersKept;
-    const seq = this.#findDeletable(oldMessages, ({ last }) => last <= prunable);
+    const seq = this.#findDeletable(oldMessages, ({ last }) => last <= prunableUpTo);
     const answer = this.#findDeletable(
       oldAnswers,
       ({ last, at }) => last <= evictedUpTo || at < this.#answersBefore,
     );
     if (seq === 0 && answer === 0) {
       // The remaining pruned messages share a row with needed ones.
-      this.#firstSeq = Math.max(this.#firstSeq, prunable + 1);
+      this.#firstSeq = Math.max(this.#firstSeq, prunableUpTo + 1);
       return this.#vacuumStep();
     }
     this.file.transact(() => {
@@ -366,7 +378,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   // --- reading
 
   seqOfRequest(request: string): number | undefined {
-    return this.#index.find(request);
+    return this.#answerIndex.find(request);
   }
 
   /** Yields the answers in the file, oldest first. */
@@ -389,33 +401,35 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const from = Math.max(after, this.#firstSeq - 1);
-    if (from >= this.#lastSeq) return takeMessages(this.#messages, after, maxMessages, maxBytes);
-    const loaded = this.#loaded.after(from, maxMessages, maxBytes);
-    if (loaded !== null) return loaded;
+    if (from >= this.#lastSeq) {
+      return takeMessages(this.#pendingMessages, after, maxMessages, maxBytes);
+    }
+    const cachedMessages = this.#messageCache.after(from, maxMessages, maxBytes);
+    if (cachedMessages !== null) return cachedMessages;
     return this.#checkedRead(() => {
-      const stored = untilGap(readMessagesAfter(this.#statements.messages, from));
-      const checked = withoutUnrecordedGaps(stored, from, this.history.deletions);
-      const messages = takeMessages(checked, from, LOAD_MESSAGES, LOAD_BYTES);
-      this.#loaded.add(messages);
-      return this.#loaded.after(messages[0]!.seq - 1, maxMessages, maxBytes)!;
+      const storedMessages = untilGap(readMessagesAfter(this.#statements.messages, from));
+      const checkedMessages = withoutUnrecordedGaps(storedMessages, from, this.history.deletions);
+      const messages = takeMessages(checkedMessages, from, LOAD_MESSAGES, LOAD_BYTES);
+      this.#messageCache.add(messages);
+      return this.#messageCache.after(messages[0]!.seq - 1, maxMessages, maxBytes)!;
     });
   }
 
   firstSince(at: number): number {
     if (this.#lastSeq === 0 || this.#lastAt < at) {
-      return this.#messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
+      return this.#pendingMessages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
     }
     if (at > 0 && this.#lastLookup.at !== at) {
       this.#lastLookup = {
         at,
-        seq: this.#checkedRead(() => this.#find(at)),
+        seq: this.#checkedRead(() => this.#findFirstSince(at)),
       };
     }
     return Math.max(this.#firstSeq, at > 0 ? this.#lastLookup.seq : 0);
   }
 
   /** Finds the row by binary search, which works because times never decrease. */
-  #find(at: number): number {
+  #findFirstSince(at: number): number {
     let low = this.#firstSeq;
     let high = this.#lastSeq;
     while (low < high) {
@@ -442,9 +456,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   *members(): Generator<MemberRecord> {
     for (const record of this.#members.values()) {
-      if (!this.#changes.has(record.id)) yield record;
+      if (!this.#memberChanges.has(record.id)) yield record;
     }
-    for (const record of this.#changes.values()) if (record !== null) yield record;
+    for (const record of this.#memberChanges.values()) if (record !== null) yield record;
   }
 
   // --- the file
@@ -461,13 +475,16 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * Returns the last number in the rows that one step should delete from a table, or 0 if there are
    * none.
    */
-  #findDeletable(oldest: StatementSync, isPruned: (row: Omit<PageRow, "page">) => boolean): number {
+  #findDeletable(
+    selectOldestRows: StatementSync,
+    isPruned: (row: Omit<PageRow, "page">) => boolean,
+  ): number {
     return this.#checkedRead(() => {
       let last = 0;
       let bytes = 0;
-      const rows = this.file.space.isShort ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
-      for (const row of iterateRows<PageRow & { readonly bytes: number }>(oldest, rows)) {
-        if (bytes >= CLEANED_BYTES || !isPruned(row)) break;
+      const rows = this.file.space.isShort ? MAX_ROWS_PER_CLEANUP_WHEN_FULL : MAX_ROWS_PER_CLEANUP;
+      for (const row of iterateRows<PageRow & { readonly bytes: number }>(selectOldestRows, rows)) {
+        if (bytes >= MAX_BYTES_PER_CLEANUP || !isPruned(row)) break;
         last = row.last;
         bytes += row.bytes;
       }
@@ -477,26 +494,33 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   /** Shrinks the file by one step if it is large and mostly empty. Returns whether it shrank. */
   #vacuumStep(): boolean {
-    const { empty, whole } = this.#statements.space.get() as { empty: number; whole: number };
-    if (empty < EMPTY_PAGES_MAX || empty < whole / 2 || this.file.space.isShort) return false;
-    this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`));
+    const { emptyPages, totalPages } = this.#statements.space.get() as {
+      emptyPages: number;
+      totalPages: number;
+    };
+    if (
+      emptyPages < VACUUM_THRESHOLD_PAGES || emptyPages < totalPages / 2 || this.file.space.isShort
+    ) {
+      return false;
+    }
+    this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${PAGES_PER_VACUUM})`));
     // A file that another program has rewritten may not be able to shrink.
-    return (this.#statements.space.get()!.empty as number) < empty;
+    return (this.#statements.space.get()!.emptyPages as number) < emptyPages;
   }
 }
 
 /** Yields messages up to the first gap. */
 function* untilGap(messages: Iterable<Message>): Generator<Message> {
-  let next: number | undefined;
+  let nextSeq: number | undefined;
   for (const message of messages) {
-    if (message.seq !== (next ?? message.seq)) return;
-    next = message.seq + 1;
+    if (message.seq !== (nextSeq ?? message.seq)) return;
+    nextSeq = message.seq + 1;
     yield message;
   }
 }
 
 /** Deletes everything and gives the store a new name, in the open transaction. */
-function empty(db: DatabaseSync): void {
+function resetStore(db: DatabaseSync): void {
   db.exec("DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
   writeMetadata(db, {
     store: crypto.randomUUID(),

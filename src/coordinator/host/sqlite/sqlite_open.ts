@@ -4,12 +4,7 @@
  */
 
 import { realpathSync, statSync } from "node:fs";
-import {
-  IN_USE,
-  type Incompleteness,
-  IncompleteStoreError,
-  transientError,
-} from "./sqlite_errors.ts";
+import { type Incompleteness, IncompleteStoreError, StoreInUseError } from "./sqlite_errors.ts";
 import { hasRollbackJournal, isStore } from "./sqlite_schema.ts";
 import { findIncompleteness, isCompleteAlone, WAL, walBytes } from "./sqlite_stamp.ts";
 import { readMarker } from "./store_marker.ts";
@@ -21,7 +16,7 @@ import { readMarker } from "./store_marker.ts";
 const INSPECTION_ATTEMPTS = 5;
 
 /** How many connections this process has to each file. */
-const openFiles = new Map<string, number>();
+const openConnectionCounts = new Map<string, number>();
 
 /** Returns the device and inode of the file at `path`, or null if there is none. */
 export function fileIdentity(path: string): string | null {
@@ -36,13 +31,14 @@ export function fileIdentity(path: string): string | null {
 /** Records that SQLite has a file open, until the result is disposed of. */
 export function trackOpen(path: string): Disposable {
   const file = fileIdentity(path) ?? path;
-  openFiles.set(file, (openFiles.get(file) ?? 0) + 1);
-  return { [Symbol.dispose]: () => openFiles.set(file, openFiles.get(file)! - 1) };
+  openConnectionCounts.set(file, (openConnectionCounts.get(file) ?? 0) + 1);
+  return {
+    [Symbol.dispose]: () => openConnectionCounts.set(file, openConnectionCounts.get(file)! - 1),
+  };
 }
 
-/** Whether SQLite has this file open in this process. */
 export function isOpenHere(path: string): boolean {
-  return (openFiles.get(fileIdentity(path) ?? path) ?? 0) > 0;
+  return (openConnectionCounts.get(fileIdentity(path) ?? path) ?? 0) > 0;
 }
 
 /**
@@ -59,7 +55,7 @@ export function lockWal(path: string): Disposable {
     const lock = Deno.build.os === "windows"
       ? resources.use(Deno.openSync(`${realPath}-lock`, { write: true, create: true }))
       : resources.use(Deno.openSync(`${realPath}-wal`));
-    if (!lock.tryLockSync(true)) throw transientError(path, IN_USE);
+    if (!lock.tryLockSync(true)) throw new StoreInUseError(path);
   }
   return resources.move();
 }
@@ -78,7 +74,7 @@ export interface Inspection {
  * @param accepted The kinds of incompleteness that the caller handles.
  * @throws {Error} if the file isn't a store, or is an incomplete copy.
  */
-export function inspect(path: string, accepted: readonly Incompleteness[]): Inspection {
+export function inspect(path: string, acceptedKinds: readonly Incompleteness[]): Inspection {
   const hasStore = isOpenHere(path) || isStore(path);
   const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
   const realPath = exists ? realpathSync(path) : path;
@@ -95,9 +91,9 @@ export function inspect(path: string, accepted: readonly Incompleteness[]): Insp
   } else if (exists) {
     if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
   }
-  // A complete copy was written over a store that had crashed.
+  // This happens when a complete copy is written over a store that had crashed.
   const isRestore = incomplete === "foreign-wal" && isCompleteAlone(realPath, needsNoWal);
-  if (incomplete !== null && !accepted.includes(incomplete) && !isRestore) {
+  if (incomplete !== null && !acceptedKinds.includes(incomplete) && !isRestore) {
     throw new IncompleteStoreError(path, incomplete);
   }
   return { realPath, hasStore, incomplete };

@@ -29,8 +29,8 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   // SQLite would open a read-only file for reading, and leave behind a WAL that its owner can't
   // write to.
   if (!isOpenHere(path)) requireWritable(path);
-  const found = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
-  const { realPath, hasStore, incomplete } = found;
+  const inspection = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
+  const { realPath, hasStore, incomplete } = inspection;
   // A coordinator may still be running on a file that was deleted or overwritten.
   using _lock = incomplete !== null || !hasStore ? lockWal(path) : null;
   const warnings: string[] = [];
@@ -50,9 +50,10 @@ export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
       : `${path} was replaced, and ${path}-wal has changes of the file that was there before`;
     warnings.push(`${reason}; it is kept as ${foreignWal}`);
   }
-  // A crash during the creation would otherwise leave an empty file where a store seems to have been.
+  // Otherwise a crash during creation would leave an empty file with a marker, which looks like a
+  // lost store.
   if (!hasStore) removeFiles(realPath, ["-marker"]);
-  return { ...found, foreignWal, warnings };
+  return { ...inspection, foreignWal, warnings };
 }
 
 /** Renames the WAL to an unused name, and returns that name. */

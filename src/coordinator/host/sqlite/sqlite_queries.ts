@@ -28,17 +28,14 @@ import {
   pragma,
 } from "./sqlite_schema.ts";
 
-/** A row has at most this many messages. */
-const ROW_MESSAGES = 1024;
+const MAX_MESSAGES_PER_ROW = 1024;
 
 /** A store's metadata: everything except its members, messages and answers. */
 export interface StoreMetadata {
   /** The store's name. */
   readonly store: string;
   readonly history: StoreHistory;
-  /**
-   * The sequence number and time of the latest message that may have no row, or 0 if there is none.
-   */
+  /** The sequence number and time of the latest message, if its row may be missing. Otherwise 0. */
   readonly lastSeq: number;
   readonly lastAt: number;
   /**
@@ -71,26 +68,26 @@ export interface PageRow {
 export type Statements = Readonly<ReturnType<typeof prepareStatements>>;
 
 export function prepareStatements(db: DatabaseSync) {
-  const messages = (columns: string, rest: string) =>
-    db.prepare(`SELECT seq AS last, ${columns} FROM message_pages ${rest}`);
-  const answers = (columns: string, rest: string) =>
-    db.prepare(`SELECT n AS last, ${columns} FROM answer_pages ${rest}`);
+  const selectMessagePages = (columns: string, clauses: string) =>
+    db.prepare(`SELECT seq AS last, ${columns} FROM message_pages ${clauses}`);
+  const selectAnswerPages = (columns: string, clauses: string) =>
+    db.prepare(`SELECT n AS last, ${columns} FROM answer_pages ${clauses}`);
   return {
     insertMessages: prepareInsert(db, "INSERT INTO message_pages", 3),
     insertAnswers: prepareInsert(db, "INSERT INTO answer_pages", 3),
     messages: prepareMessages(db),
-    time: messages("at", "WHERE seq >= ? ORDER BY seq LIMIT 1"),
-    lastMessage: messages("at", "ORDER BY seq DESC LIMIT 1"),
-    oldMessages: messages("at, length(messages) AS bytes", "ORDER BY seq LIMIT ?"),
+    time: selectMessagePages("at", "WHERE seq >= ? ORDER BY seq LIMIT 1"),
+    lastMessage: selectMessagePages("at", "ORDER BY seq DESC LIMIT 1"),
+    oldMessages: selectMessagePages("at, length(messages) AS bytes", "ORDER BY seq LIMIT ?"),
     answers: prepareAnswers(db),
     lastAnswer: db.prepare("SELECT max(n) AS last FROM answer_pages"),
-    oldAnswers: answers("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
+    oldAnswers: selectAnswerPages("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
     saveMember: prepareInsert(db, "INSERT OR REPLACE INTO members", 9),
     removeMember: db.prepare("DELETE FROM members WHERE id = ?"),
     deleteMessages: db.prepare("DELETE FROM message_pages WHERE seq <= ?"),
     deleteAnswers: db.prepare("DELETE FROM answer_pages WHERE n <= ?"),
     space: db.prepare(
-      "SELECT freelist_count AS empty, page_count AS whole " +
+      "SELECT freelist_count AS emptyPages, page_count AS totalPages " +
         "FROM pragma_freelist_count, pragma_page_count",
     ),
   };
@@ -109,10 +106,10 @@ export function prepareAnswers(db: DatabaseSync): StatementSync {
 }
 
 /** Prepares an insert of `count` columns, which adds their checksum if the file has checksums. */
-function prepareInsert(db: DatabaseSync, insert: string, count: number) {
+function prepareInsert(db: DatabaseSync, insert: string, columnCount: number) {
   const hasChecksum = hasRowChecksums(db);
   const statement = db.prepare(
-    `${insert} VALUES (?${", ?".repeat(hasChecksum ? count : count - 1)})`,
+    `${insert} VALUES (?${", ?".repeat(hasChecksum ? columnCount : columnCount - 1)})`,
   );
   return {
     run(...columns: Column[]): void {
@@ -146,7 +143,8 @@ export function decodeAnswerPage({ last, at, page, checksum }: PageRow): Answer[
 }
 
 /**
- * Yields messages that should follow `after`, or that may start anywhere if it is null.
+ * Yields the messages, and checks that they continue from `after`. If `after` is null, they may
+ * start anywhere.
  *
  * @throws {TypeError} at a gap that no deletion explains.
  */
@@ -156,10 +154,10 @@ export function* withoutUnrecordedGaps(
   deletions: readonly Deletion[],
 ): Generator<Message> {
   for (const message of messages) {
-    const next = after === null ? message.seq : after + 1;
-    const isExplained = message.seq === next ||
-      deletions.some(({ first, last }) => first <= next && last >= message.seq - 1);
-    if (!isExplained) throw new TypeError(`Message ${next} is missing`);
+    const expectedSeq = after === null ? message.seq : after + 1;
+    const isExplained = message.seq === expectedSeq ||
+      deletions.some(({ first, last }) => first <= expectedSeq && last >= message.seq - 1);
+    if (!isExplained) throw new TypeError(`Message ${expectedSeq} is missing`);
     after = message.seq;
     yield message;
   }
@@ -168,7 +166,7 @@ export function* withoutUnrecordedGaps(
 /** Adds messages in the open transaction. */
 export function insertMessages(statements: Statements, messages: readonly Message[]): void {
   for (const run of splitAtGaps(messages)) {
-    for (const page of splitIntoPages(run, ROW_MESSAGES)) {
+    for (const page of splitIntoPages(run, MAX_MESSAGES_PER_ROW)) {
       const { seq, at } = page.messages.at(-1)!;
       statements.insertMessages.run(seq, at, encodeMessages(page.messages));
     }
@@ -259,15 +257,15 @@ export function readMetadata(db: DatabaseSync): StoreMetadata {
   };
 }
 
-/** @param row Must have all columns. */
+/** Verifies the checksum of a row that was selected with all of its columns. */
 function verifyRow(row: object): void {
   const { checksum, ...columns } = row as Record<string, unknown>;
   verifyChecksum(checksum, Object.values(columns));
 }
 
 /** Replaces the store's metadata in the open transaction, and sets the format that it requires. */
-export function writeMetadata(db: DatabaseSync, state: StoreMetadata): void {
-  const { store, history, lastSeq, lastAt, changedAt, isBackup } = state;
+export function writeMetadata(db: DatabaseSync, metadata: StoreMetadata): void {
+  const { store, history, lastSeq, lastAt, changedAt, isBackup } = metadata;
   addOptionalTables(db);
   db.exec("DELETE FROM history");
   const columns = [store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup)];

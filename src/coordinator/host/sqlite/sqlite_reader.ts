@@ -62,10 +62,10 @@ export class SqliteReader implements Disposable {
   readonly #path: string;
   readonly #realPath: string;
   readonly #resources: DisposableStack;
-  #loadedState: StoreMetadata | undefined;
+  #cachedMetadata: StoreMetadata | undefined;
   /**
-   * Kept across snapshots, since only a full garbage collection frees a statement's memory. Only a
-   * stopped store gets new deletions.
+   * The statements are reused across snapshots, since only a full garbage collection frees them.
+   * The deletions can be cached, since they change only while the store is stopped.
    */
   #messageRows: StatementSync | undefined;
   #answerRows: StatementSync | undefined;
@@ -79,32 +79,35 @@ export class SqliteReader implements Disposable {
    */
   static open(path: string, options: SqliteReaderOptions = {}): SqliteReader {
     try {
-      const found = inspect(path, options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : []);
-      if (!found.hasStore) throw new StoreError(`${path}: no such store`);
-      return new SqliteReader(path, found, options);
+      const inspection = inspect(
+        path,
+        options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : [],
+      );
+      if (!inspection.hasStore) throw new StoreError(`${path}: no such store`);
+      return new SqliteReader(path, inspection, options);
     } catch (error) {
       throw storeError(error, path);
     }
   }
 
-  private constructor(path: string, found: Inspection, options: SqliteReaderOptions) {
+  private constructor(path: string, inspection: Inspection, options: SqliteReaderOptions) {
     using resources = new DisposableStack();
-    this.db = resources.use(connect(found, options));
+    this.db = resources.use(connect(inspection, options));
     resources.use(trackOpen(path));
     if (!this.db.isTransaction) this.db.exec("BEGIN");
     this.format = readFormat(this.db, path);
-    this.incomplete = found.incomplete;
+    this.incomplete = inspection.incomplete;
     this.#path = path;
-    this.#realPath = found.realPath;
+    this.#realPath = inspection.realPath;
     this.#resources = resources.move();
   }
 
   get store(): string {
-    return this.#state.store;
+    return this.#metadata.store;
   }
 
   get history(): StoreHistory {
-    return this.#state.history;
+    return this.#metadata.history;
   }
 
   /**
@@ -122,23 +125,23 @@ export class SqliteReader implements Disposable {
    * store whose WAL is still there.
    */
   get isBackup(): boolean {
-    return this.#state.isBackup || this.incomplete === "foreign-wal" ||
+    return this.#metadata.isBackup || this.incomplete === "foreign-wal" ||
       this.#read(() => isCopyOfRunning(this.db, this.#realPath));
   }
 
-  /** See {@linkcode StoreState.changedAt}. */
+  /** See {@linkcode StoreMetadata.changedAt}. */
   get changedAt(): number {
-    return this.#state.changedAt;
+    return this.#metadata.changedAt;
   }
 
   /** The latest sequence number, even if that message is lost, or 0 before the first. */
   get lastSeq(): number {
-    return Math.max(this.#lastRow.seq, this.#state.lastSeq);
+    return Math.max(this.#lastRow.seq, this.#metadata.lastSeq);
   }
 
   /** The time of the latest message, or 0 before the first. */
   get lastAt(): number {
-    return Math.max(this.#lastRow.at, this.#state.lastAt);
+    return Math.max(this.#lastRow.at, this.#metadata.lastAt);
   }
 
   get clockReading(): ClockReading | null {
@@ -156,7 +159,7 @@ export class SqliteReader implements Disposable {
    */
   *messages(after: number = 0): Generator<Message> {
     try {
-      const stored = this.format === 1
+      const storedMessages = this.format === 1
         ? iterateRows<Message>(
           this.db.prepare(
             "SELECT seq, at, sender, payload FROM messages WHERE seq > ? ORDER BY seq",
@@ -164,7 +167,11 @@ export class SqliteReader implements Disposable {
           after,
         )
         : readMessagesAfter(this.#messageRows ??= prepareMessages(this.db), after);
-      yield* withoutUnrecordedGaps(stored, null, this.#deletions ??= this.history.deletions);
+      yield* withoutUnrecordedGaps(
+        storedMessages,
+        null,
+        this.#deletions ??= this.history.deletions,
+      );
     } catch (error) {
       throw storeError(error, this.#path);
     }
@@ -200,7 +207,7 @@ export class SqliteReader implements Disposable {
 
   /** Ends the snapshot. The next read takes a new one. */
   renew(): void {
-    this.#loadedState = undefined;
+    this.#cachedMetadata = undefined;
     this.#read(() => this.db.exec("COMMIT; BEGIN"));
   }
 
@@ -213,8 +220,8 @@ export class SqliteReader implements Disposable {
     this.close();
   }
 
-  get #state(): StoreMetadata {
-    return this.#loadedState ??= this.#read(() => readMetadata(this.db));
+  get #metadata(): StoreMetadata {
+    return this.#cachedMetadata ??= this.#read(() => readMetadata(this.db));
   }
 
   get #lastRow(): Pick<Message, "seq" | "at"> {

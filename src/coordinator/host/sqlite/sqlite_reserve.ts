@@ -14,7 +14,7 @@ import { DISK_FULL } from "./sqlite_errors.ts";
  */
 export const RESERVE_BYTES = 256 * 1024;
 
-const RESERVE_BYTES_MAX = 16 * 1024 * 1024;
+const MAX_RESERVE_BYTES = 16 * 1024 * 1024;
 
 const CHUNK_BYTES = 65_536;
 
@@ -22,7 +22,7 @@ const CHUNK_BYTES = 65_536;
  * The errors that mean that the disk is full. After any other error, the store works without a
  * reserve.
  */
-const FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
+const DISK_FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
 
 export class DiskReserve {
   readonly #path: string;
@@ -38,12 +38,12 @@ export class DiskReserve {
    * enough space, otherwise null.
    */
   grow(bytes: number): string | null {
-    const wantedBytes = Math.min(bytes, RESERVE_BYTES_MAX, fileSizeLimit());
+    const targetBytes = Math.min(bytes, MAX_RESERVE_BYTES, fileSizeLimit());
     try {
       let size = statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
-      if (size >= wantedBytes) return null;
+      if (size >= targetBytes) return null;
       using file = Deno.openSync(this.#path, { append: true, create: true });
-      while (size < wantedBytes) {
+      while (size < targetBytes) {
         // Zeros would take no space on a file system that compresses.
         const chunk = crypto.getRandomValues(new Uint8Array(CHUNK_BYTES));
         size += file.writeSync(chunk.subarray(0, fileSizeLimit() - size));
@@ -51,7 +51,7 @@ export class DiskReserve {
       return null;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      if (!FULL_ERRNOS.has(code)) return null;
+      if (!DISK_FULL_ERRNOS.has(code)) return null;
       return code === "ENOSPC" ? DISK_FULL : fileReason(error);
     }
   }
@@ -79,18 +79,18 @@ export class DiskReserve {
 }
 
 /** The cached limit, and when it was read. It can be changed from outside. */
-let limit = { bytes: Infinity, readAt: -Infinity };
+let cachedLimit = { bytes: Infinity, readAt: -Infinity };
 
 /** Returns this process's file size limit (`ulimit -f`) in bytes. Only Linux reports it. */
 export function fileSizeLimit(): number {
   const now = performance.now();
-  if (Deno.build.os !== "linux" || now - limit.readAt < 1000) return limit.bytes;
+  if (Deno.build.os !== "linux" || now - cachedLimit.readAt < 1000) return cachedLimit.bytes;
   try {
     const [, bytes] = /^Max file size +(\d+)/m.exec(Deno.readTextFileSync("/proc/self/limits")) ??
       [];
-    limit = { bytes: Number(bytes ?? Infinity), readAt: now };
+    cachedLimit = { bytes: Number(bytes ?? Infinity), readAt: now };
   } catch {
-    limit = { bytes: limit.bytes, readAt: now };
+    cachedLimit = { bytes: cachedLimit.bytes, readAt: now };
   }
-  return limit.bytes;
+  return cachedLimit.bytes;
 }

@@ -20,7 +20,7 @@ export const APPLICATION_ID = 0x6d70_636d;
 
 /**
  * A new file has format 3, with a checksum in each row. A file from an earlier version keeps the
- * tables of format 2. It has the number 3 only while that version would misread it, which is if it
+ * tables of format 2, and is labeled as format 3 only while that version would misread it: when it
  * has lost messages or is marked as a backup.
  */
 export const COMPATIBLE_FORMAT = 2;
@@ -30,7 +30,7 @@ export const LATEST_FORMAT = 3;
 export const NO_FORMAT = 0;
 
 /** The offsets of the identifying fields in a SQLite file's header. */
-const HEADER = {
+const HEADER_LAYOUT = {
   bytes: 100,
   writeVersion: 18,
   pageCount: 28,
@@ -40,10 +40,10 @@ const HEADER = {
 } as const;
 /** The write version of a database that has no write-ahead log. */
 const ROLLBACK_JOURNAL = 1;
-const MAGIC = "SQLite format 3\0";
+const SQLITE_MAGIC = "SQLite format 3\0";
 
 /** Files up to this size are checked when they are opened, which takes less than a second. */
-const CHECKED_BYTES = 256 * 1024 * 1024;
+const MAX_QUICK_CHECK_BYTES = 256 * 1024 * 1024;
 
 const SCHEMA = `
   CREATE TABLE store (id TEXT NOT NULL) STRICT;
@@ -89,18 +89,18 @@ const OPTIONAL_TABLES = `
 `;
 
 /** The maximum number of format 1 messages or answers that are merged into one row. */
-const MIGRATED_ROWS = 256;
+const MIGRATION_BATCH_ROWS = 256;
 
 /**
- * Whether there is a store at `path`. False if the file is missing or an unfinished store. This
- * check comes first because SQLite would write into anything that looks like a database. This
- * process must not have the file open, because closing any descriptor of a file releases the
- * process's locks on it.
+ * Whether there is a store at `path`. False if the file is missing or its creation never finished.
+ * Call this before opening the file with SQLite, which would write into anything that looks like a
+ * database. This process must not have the file open, because closing any descriptor of a file
+ * releases the process's locks on it.
  *
  * @throws {StoreError} if the file is something else.
  */
 export function isStore(path: string): boolean {
-  const header = new Uint8Array(HEADER.bytes);
+  const header = new Uint8Array(HEADER_LAYOUT.bytes);
   let length = 0;
   try {
     const { isFile, size } = Deno.statSync(path);
@@ -111,22 +111,25 @@ export function isStore(path: string): boolean {
   } catch (error) {
     if (error instanceof StoreError) throw error;
     if (error instanceof Deno.errors.NotFound) {
-      refuseMissingFolder(path);
+      requireParentFolder(path);
       return false;
     }
     throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
   }
   const view = new DataView(header.buffer);
-  if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
+  if (
+    length < HEADER_LAYOUT.bytes ||
+    new TextDecoder().decode(header.subarray(0, 16)) !== SQLITE_MAGIC
+  ) {
     const mayBeStore = Deno.statSync(path).size % PAGE_BYTES === 0;
     const advice = `; if it was one, ${repairCommand(path)} saves what is left`;
     throw new StoreError(`${path}: not a coordinator's store${mayBeStore ? advice : ""}`);
   }
   if (isUnfinished(view)) return false;
-  if (view.getUint32(HEADER.application) !== APPLICATION_ID) {
+  if (view.getUint32(HEADER_LAYOUT.application) !== APPLICATION_ID) {
     throw new StoreError(`${path}: the database of another program`);
   }
-  const version = view.getUint32(HEADER.version);
+  const version = view.getUint32(HEADER_LAYOUT.version);
   if (version === NO_FORMAT) throw new StoreError(`${path}: an incomplete copy of a store`);
   if (version > LATEST_FORMAT) {
     throw new StoreError(`${path}: made by another version of mpcomm`);
@@ -140,9 +143,9 @@ export function isStore(path: string): boolean {
  */
 export function hasRollbackJournal(path: string): boolean {
   using file = Deno.openSync(path);
-  const header = new Uint8Array(HEADER.bytes);
+  const header = new Uint8Array(HEADER_LAYOUT.bytes);
   file.readSync(header);
-  return header[HEADER.writeVersion] === ROLLBACK_JOURNAL;
+  return header[HEADER_LAYOUT.writeVersion] === ROLLBACK_JOURNAL;
 }
 
 /**
@@ -151,13 +154,13 @@ export function hasRollbackJournal(path: string): boolean {
  * database with a write-ahead log proves nothing, since it may be out of date.
  */
 function isUnfinished(header: DataView): boolean {
-  const fields = [HEADER.schemaCookie, HEADER.version, HEADER.application];
-  return header.getUint8(HEADER.writeVersion) === ROLLBACK_JOURNAL &&
-    header.getUint32(HEADER.pageCount) === 1 &&
+  const fields = [HEADER_LAYOUT.schemaCookie, HEADER_LAYOUT.version, HEADER_LAYOUT.application];
+  return header.getUint8(HEADER_LAYOUT.writeVersion) === ROLLBACK_JOURNAL &&
+    header.getUint32(HEADER_LAYOUT.pageCount) === 1 &&
     fields.every((offset) => header.getUint32(offset) === 0);
 }
 
-function refuseMissingFolder(path: string): void {
+function requireParentFolder(path: string): void {
   const folder = path.includes("/") ? path.slice(0, path.lastIndexOf("/") + 1) : ".";
   try {
     Deno.statSync(folder);
@@ -212,8 +215,12 @@ export function addOptionalTables(db: DatabaseSync): void {
 /** Migrates format 1, which had a row for each message and answer, in the open transaction. */
 export function migrate(db: DatabaseSync): void {
   db.exec(SCHEMA_2);
-  const selectMessages = db.prepare(`SELECT * FROM messages ORDER BY seq LIMIT ${MIGRATED_ROWS}`);
-  const selectAnswers = db.prepare(`SELECT * FROM answers ORDER BY n LIMIT ${MIGRATED_ROWS}`);
+  const selectMessages = db.prepare(
+    `SELECT * FROM messages ORDER BY seq LIMIT ${MIGRATION_BATCH_ROWS}`,
+  );
+  const selectAnswers = db.prepare(
+    `SELECT * FROM answers ORDER BY n LIMIT ${MIGRATION_BATCH_ROWS}`,
+  );
   const insertMessages = db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)");
   const insertAnswers = db.prepare("INSERT INTO answer_pages VALUES (?, ?, ?)");
   // Delete old rows immediately, so that the new ones reuse their space.
@@ -221,7 +228,7 @@ export function migrate(db: DatabaseSync): void {
   const deleteAnswers = db.prepare("DELETE FROM answers WHERE n <= ?");
   for (;;) {
     const rows = selectMessages.iterate() as Iterable<unknown> as Iterable<Message>;
-    const messages = takeMessages(rows, 0, MIGRATED_ROWS, LOAD_BYTES);
+    const messages = takeMessages(rows, 0, MIGRATION_BATCH_ROWS, LOAD_BYTES);
     const last = messages.at(-1);
     if (last === undefined) break;
     insertMessages.run(last.seq, last.at, encodeMessages(messages));
@@ -242,9 +249,9 @@ export function checkContents(db: DatabaseSync, path: string): void {
   const { bytes } = db.prepare(
     "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size",
   ).get() as { bytes: number };
-  if (bytes > CHECKED_BYTES) return;
-  const { quick_check: found } = db.prepare("PRAGMA quick_check(1)").get() as {
+  if (bytes > MAX_QUICK_CHECK_BYTES) return;
+  const { quick_check: checkResult } = db.prepare("PRAGMA quick_check(1)").get() as {
     quick_check: string;
   };
-  if (found !== "ok") throw damagedError(path);
+  if (checkResult !== "ok") throw damagedError(path);
 }

@@ -9,21 +9,21 @@ import { type DiskReserve, fileSizeLimit, RESERVE_BYTES } from "./sqlite_reserve
 import { pragma } from "./sqlite_schema.ts";
 
 /** Space for messages is reserved in steps between these sizes. */
-const ADMITTED_BYTES = 64 * 1024;
-const ADMITTED_BYTES_MAX = 1024 * 1024;
+const MIN_STEP_BYTES = 64 * 1024;
+const MAX_STEP_BYTES = 1024 * 1024;
 
 /**
  * When space is short, the main file shrinks in steps that fit into the reserve, and by up to 4 MiB at a
  * time.
  */
-const SHRINK_PAGES = 16;
-const SHRINK_STEPS = 64;
+const PAGES_PER_SHRINK = 16;
+const MAX_SHRINK_STEPS = 64;
 
 /**
- * For this long after a refusal, messages need as much space as the refused message's whole batch
- * did, so that those pipelined behind it don't overtake it.
+ * For this long after a refusal, a message is admitted only if the refused message's whole batch
+ * would fit. That keeps pipelined messages from overtaking the refused one.
  */
-const REFUSAL_MS = 200;
+const REFUSAL_HOLD_MS = 200;
 
 /** The operations on the store's file that admission control needs. */
 export interface DiskSpaceFile {
@@ -40,7 +40,7 @@ export interface DiskSpaceFile {
 /** A message that didn't fit. */
 interface Refusal {
   readonly reason: string;
-  /** Smaller messages may still fit. */
+  /** The refused message's size. Smaller messages may still fit. */
   readonly bytes: number;
   /** The space that the message and its batch needed. */
   readonly wantedBytes: number;
@@ -59,7 +59,7 @@ export class DiskSpace {
   #batchBytes = 0;
   /** The size of the last reservation step. */
   #stepBytes = 0;
-  /** Null once there is space again. */
+  /** The latest refusal, or null once there is space again. */
   #refusal: Refusal | null = null;
   #isShort = false;
 
@@ -69,7 +69,7 @@ export class DiskSpace {
     this.#file = file;
   }
 
-  /** Whether transactions and the WAL should be small. */
+  /** Whether disk space is short, so that transactions and the WAL should stay small. */
   get isShort(): boolean {
     return this.#isShort;
   }
@@ -107,7 +107,7 @@ export class DiskSpace {
     this.#file.emptyWal();
   }
 
-  /** Reclaims what that write has left of the reserve. */
+  /** Reclaims whatever is left of a released reserve. */
   reclaim(): void {
     this.#reserve.reclaim();
   }
@@ -115,7 +115,7 @@ export class DiskSpace {
   /** Checks whether a full store has space again. Call it about once per second. */
   maintain(): void {
     if (this.#refusal !== null && isRecent(this.#refusal)) return;
-    if (this.#isShort) this.#allocate(ADMITTED_BYTES);
+    if (this.#isShort) this.#allocate(MIN_STEP_BYTES);
     else this.#reserve.grow(RESERVE_BYTES);
     this.#availableBytes = this.#stepBytes = 0;
   }
@@ -129,19 +129,19 @@ export class DiskSpace {
   #findSpace(bytes: number): string | null {
     if (this.#file.mainBytes() === null) return null;
     const refusal = this.#refusal;
-    const isBehind = refusal !== null && bytes >= refusal.bytes && isRecent(refusal);
-    const wantedBytes = Math.max(bytes, isBehind ? refusal.wantedBytes : ADMITTED_BYTES);
+    const followsRefusal = refusal !== null && bytes >= refusal.bytes && isRecent(refusal);
+    const requiredBytes = Math.max(bytes, followsRefusal ? refusal.wantedBytes : MIN_STEP_BYTES);
     let reason: string | null;
     try {
-      reason = this.#allocateMore(bytes) ? null : this.#allocate(wantedBytes);
+      reason = this.#allocateMore(bytes) ? null : this.#allocate(requiredBytes);
     } catch {
       return null; // The file can't be read, which the commit reports.
     }
-    if (reason === null || isBehind) return reason;
+    if (reason === null || followsRefusal) return reason;
     this.#refusal = {
       reason,
-      bytes: bytes > ADMITTED_BYTES ? bytes : 0,
-      wantedBytes: wantedBytes + this.#batchBytes,
+      bytes: bytes > MIN_STEP_BYTES ? bytes : 0,
+      wantedBytes: requiredBytes + this.#batchBytes,
       at: performance.now(),
     };
     return reason;
@@ -149,7 +149,7 @@ export class DiskSpace {
 
   /** Under load, tries to reserve twice as much as last time without freeing anything. */
   #allocateMore(bytes: number): boolean {
-    const stepBytes = Math.min(2 * this.#stepBytes, ADMITTED_BYTES_MAX);
+    const stepBytes = Math.min(2 * this.#stepBytes, MAX_STEP_BYTES);
     if (this.#isShort || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
       return false;
     }
@@ -167,7 +167,7 @@ export class DiskSpace {
       this.free();
       reason = this.#growReserve(bytes);
     }
-    for (let step = 0; reason !== null && step < SHRINK_STEPS && this.#shrink(); step++) {
+    for (let step = 0; reason !== null && step < MAX_SHRINK_STEPS && this.#shrink(); step++) {
       reason = this.#growReserve(bytes);
     }
     this.#isShort = reason !== null;
@@ -191,28 +191,28 @@ export class DiskSpace {
     const limitBytes = fileSizeLimit();
     const spareBytes = Math.min(RESERVE_BYTES, limitBytes / 4);
     if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return describeSizeLimit();
-    const laterBytes = usedBytes + Math.max(0, batchBytes - freeBytes);
-    const growthBytes = Math.max(0, laterBytes - this.#file.mainBytes()!);
+    const usedBytesAfterBatch = usedBytes + Math.max(0, batchBytes - freeBytes);
+    const growthBytes = Math.max(0, usedBytesAfterBatch - this.#file.mainBytes()!);
     return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
   }
 
   /** Returns some free pages to the file system, and reports whether there were any. */
   #shrink(): boolean {
-    const free = pragma(this.#file.db, "freelist_count");
-    if (free === 0) return false;
+    const freePages = pragma(this.#file.db, "freelist_count");
+    if (freePages === 0) return false;
     this.#reserve.release();
     try {
-      this.#file.commit(() => this.#file.db.exec(`PRAGMA incremental_vacuum(${SHRINK_PAGES})`));
+      this.#file.commit(() => this.#file.db.exec(`PRAGMA incremental_vacuum(${PAGES_PER_SHRINK})`));
     } catch {
       return false; // The caller reports the lack of space.
     }
     this.free();
-    return pragma(this.#file.db, "freelist_count") < free;
+    return pragma(this.#file.db, "freelist_count") < freePages;
   }
 }
 
 function isRecent({ at }: Refusal): boolean {
-  return performance.now() - at < REFUSAL_MS;
+  return performance.now() - at < REFUSAL_HOLD_MS;
 }
 
 /** Returns the reason for a write beyond the file size limit. */

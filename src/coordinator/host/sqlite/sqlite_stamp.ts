@@ -40,11 +40,11 @@ export interface SeenStamp extends Stamp {
   readonly actualCookie: number;
 }
 
-/** The ID of a store that has no stamp. */
-const NO_ID = "0".repeat(16);
+/** The stamp ID of a store that has no stamp. */
+const NO_STAMP_ID = "0".repeat(16);
 
 /** Stamps have a fixed length, so that SQLite overwrites them in place. */
-const STAMP = /mpcomm stamp (\w{16}) (\w{16}) (partial|open|closed) +(-?\d+)\./;
+const STAMP_PATTERN = /mpcomm stamp (\w{16}) (\w{16}) (partial|open|closed) +(-?\d+)\./;
 
 /** The layout of a WAL: see https://sqlite.org/fileformat.html#the_write_ahead_log. */
 export const WAL = { headerBytes: 32, frameHeaderBytes: 24, salts: 16, frameSalts: 8 } as const;
@@ -67,12 +67,12 @@ export function readStamp(db: DatabaseSync): SeenStamp {
   const actualCookie = pragma(db, "schema_version");
   const row = hasTable(db, "stamp") ? db.prepare("SELECT stamp FROM stamp").get() : undefined;
   const stamp = parseStamp(String(row?.stamp)) ??
-    { id: NO_ID, previous: NO_ID, state: "closed", cookie: actualCookie };
+    { id: NO_STAMP_ID, previous: NO_STAMP_ID, state: "closed", cookie: actualCookie };
   return { ...stamp, actualCookie };
 }
 
 function parseStamp(text: string): Stamp | null {
-  const [, id, previous, state, cookie] = STAMP.exec(text) ?? [];
+  const [, id, previous, state, cookie] = STAMP_PATTERN.exec(text) ?? [];
   if (id === undefined) return null;
   return { id, previous: previous!, state: state as Stamp["state"], cookie: Number(cookie) };
 }
@@ -96,11 +96,15 @@ export function openMainFile(path: string): DatabaseSync {
  * @param isOneSnapshot No other transaction follows, so the connection avoids writing to the WAL's
  * index if it can.
  */
-export function openSnapshot(path: string, timeout: number, isOneSnapshot: boolean): DatabaseSync {
+export function openSnapshot(
+  path: string,
+  timeoutMs: number,
+  isOneSnapshot: boolean,
+): DatabaseSync {
   const open = (parameters: string, settings: string = ""): DatabaseSync => {
     using resources = new DisposableStack();
     const name = `${pathToFileURL(path).href}?${parameters}`;
-    const db = resources.use(new DatabaseSync(name, { readOnly: true, timeout }));
+    const db = resources.use(new DatabaseSync(name, { readOnly: true, timeout: timeoutMs }));
     db.exec(`${settings} BEGIN; PRAGMA schema_version`);
     resources.move();
     return db;
@@ -139,8 +143,8 @@ export function readMainStamp(path: string): SeenStamp {
 }
 
 /**
- * Whether SQLite made this file as a copy of a store that was running. `VACUUM INTO` makes a file without
- * a WAL, and `.backup` counts schema changes from 1.
+ * Whether SQLite made this file as a copy of a running store. Such a copy is recognizable because
+ * `VACUUM INTO` makes a file without a WAL, and `.backup` restarts the schema cookie at 1.
  */
 export function isCopyOfRunning(db: DatabaseSync, path: string): boolean {
   const { state, cookie, actualCookie } = readStamp(db);
@@ -166,20 +170,23 @@ export function walBytes(path: string): number | null {
  */
 export function findIncompleteness(path: string): Incompleteness | null {
   if ((walBytes(path) ?? 0) < WAL.headerBytes) return needsMissingWal(path) ? "missing-wal" : null;
-  const main = readMainStamp(path);
-  const first = firstStampInWal(path);
-  const isCopy = main.cookie !== main.actualCookie;
-  if (first !== null && isCopy && first.cookie !== main.actualCookie) return "foreign-wal";
-  const isFirstRelated = first === null || [first.id, first.previous].includes(main.id) ||
-    main.previous === first.id;
-  // If the main file has its stamp on another page, or has none, SQLite doesn't see the WAL's.
-  // Otherwise the latest stamp decides, since readers may have kept the WAL from restarting for
-  // several checkpoints.
-  if (!isFirstRelated && first.page !== stampPageInMain(path)) return "foreign-wal";
+  const mainStamp = readMainStamp(path);
+  const firstStamp = firstStampInWal(path);
+  const isCopy = mainStamp.cookie !== mainStamp.actualCookie;
+  if (firstStamp !== null && isCopy && firstStamp.cookie !== mainStamp.actualCookie) {
+    return "foreign-wal";
+  }
+  const isFirstRelated = firstStamp === null ||
+    [firstStamp.id, firstStamp.previous].includes(mainStamp.id) ||
+    mainStamp.previous === firstStamp.id;
+  // If the main file has its stamp on another page, or has none, SQLite would never read the WAL's
+  // stamp. Otherwise the latest stamp decides, since readers may have kept the WAL from restarting
+  // for several checkpoints.
+  if (!isFirstRelated && firstStamp.page !== stampPageInMain(path)) return "foreign-wal";
   try {
     using db = openSnapshot(path, 200, true);
-    const whole = readStamp(db);
-    return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
+    const latestStamp = readStamp(db);
+    return [latestStamp.id, latestStamp.previous].includes(mainStamp.id) ? null : "foreign-wal";
   } catch (error) {
     // Without space for the WAL's index, rely on the first frame.
     if (mayBeFull(error) && isFirstRelated) return null;
@@ -196,7 +203,7 @@ function stampPageInMain(path: string): unknown {
 function needsMissingWal(path: string): boolean {
   using db = openMainFile(path);
   const { id, state, cookie, actualCookie } = readStamp(db);
-  if (id === NO_ID) return pragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
+  if (id === NO_STAMP_ID) return pragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
   // After a crash between steps 1 and 3, another program may have finished the checkpoint.
   return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
 }
@@ -208,13 +215,13 @@ function needsMissingWal(path: string): boolean {
  */
 export function isCompleteAlone(path: string, hasRollbackJournal: boolean): boolean {
   const { id, state } = readMainStamp(path);
-  return id === NO_ID ? hasRollbackJournal : state !== "partial";
+  return id === NO_STAMP_ID ? hasRollbackJournal : state !== "partial";
 }
 
 /**
- * Whether an earlier version's store is still as it was created, as its main file is until the
- * first checkpoint. In format 2, the first thing in the WAL is the table `clock`. In format 1, a
- * store that has never had a member is identical, byte for byte.
+ * Whether an earlier version's store is still in its initial state, as its main file is until the
+ * first checkpoint. In format 2, the first write to the WAL creates the table `clock`. In format 1,
+ * this can't be told apart from a store that has never had a member.
  */
 export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
   if (hasTable(db, "clock")) return false;
@@ -234,7 +241,7 @@ function firstStampInWal(path: string): (Stamp & { readonly page: number }) | nu
   const header = readAt(file, 0, WAL.headerBytes + WAL.frameHeaderBytes);
   const pageBytes = Math.min(65_536, new DataView(header.buffer).getUint32(8));
   const page = readAt(file, header.length, pageBytes);
-  // A table leaf with one cell of a stamp's length can't be a message that quotes a stamp.
+  // Require a table leaf with one short cell, so that a message that quotes a stamp can't match.
   const isOneRow = page[0] === 0x0d && page[3] === 0 && page[4] === 1;
   const cell = isOneRow ? page.subarray(new DataView(page.buffer).getUint16(5)) : null;
   const stamp = cell !== null && cell.length < 80
@@ -249,7 +256,7 @@ export function hasFrame(wal: Deno.FsFile, offset: number): boolean {
   return salts !== "0".repeat(16) && readAt(wal, offset + WAL.frameSalts, 8).toHex() === salts;
 }
 
-/** Bytes beyond the end are zero. */
+/** Reads `length` bytes at an offset, padded with zeros past the end of the file. */
 function readAt(file: Deno.FsFile, offset: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   file.seekSync(offset, Deno.SeekMode.Start);

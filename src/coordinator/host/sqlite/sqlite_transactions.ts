@@ -2,7 +2,7 @@
  * The transactions of a store's single writer.
  *
  * SQLite's write lock excludes other writers: the next transaction begins as soon as the previous
- * one's replies are sent. A writer that gets in between is detected.
+ * one's replies are sent. If another program writes in that gap, `begin` detects it.
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -32,7 +32,7 @@ export class Transactions {
   #dataVersion: number;
   #wal = EMPTY_WAL;
   /**
-   * Whether a transaction has ended since `#wal` was read. It can only be read between
+   * Whether a transaction has ended since `#wal` was read. The position can only be read between
    * transactions.
    */
   #isWalStale = false;
@@ -98,12 +98,12 @@ export class Transactions {
     try {
       if (this.lost === null) this.begin();
     } catch {
-      // The next transaction tries again, or reports it.
+      // The next transaction tries again, or reports the failure.
     }
   }
 
   rollBack(): void {
-    // SQLite may have done that already, as it does when the disk is full.
+    // SQLite may have rolled back already, as it does when the disk is full.
     if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
     this.#isWalStale = true;
   }

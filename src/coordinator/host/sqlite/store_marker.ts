@@ -17,13 +17,13 @@ import {
   withEpoch,
 } from "../../../persistent/protocol/store_history.ts";
 
-const FORMAT = 1;
+const MARKER_FORMAT = 1;
 
 /** The marker is padded to a fixed size and overwritten in place, which needs no free space. */
 const MARKER_BYTES = 2048;
 
-/** How many of the latest epochs a marker has. */
-const MARKER_EPOCHS = 8;
+/** Only the latest epochs are recorded. */
+const MAX_MARKER_EPOCHS = 8;
 
 /** The minimum time between two writes. */
 const WRITE_INTERVAL_MS = 100;
@@ -56,7 +56,7 @@ export function readMarker(path: string): StoreMarker | null {
     const [json = "", checksum] = Deno.readTextFileSync(markerPath).split("\n");
     if (checksum !== String(crc32(json))) return null;
     const { format, ...marker } = JSON.parse(json);
-    return format === FORMAT ? marker : null;
+    return format === MARKER_FORMAT ? marker : null;
   } catch {
     return null;
   }
@@ -76,7 +76,7 @@ export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | 
     { store, history: { ...history, epochs } },
   );
   const isRenamed = [store, ...formerNames].some((name) => marker.formerNames.includes(name));
-  if (marker.store !== store && !isRenamed) return null; // It describes another store.
+  if (marker.store !== store && !isRenamed) return null; // The marker describes another store.
   const after = relation.type === "diverged" ? Math.min(relation.loss.after, lastSeq) : lastSeq;
   const isBehind = marker.store !== store || after < marker.lastSeq || changedAt < marker.changedAt;
   return isBehind ? { after, upTo: Math.max(after, marker.lastSeq) } : null;
@@ -111,9 +111,9 @@ export class MarkerWriter {
   /** Records the committed progress, and schedules a write. */
   update(progress: StoreProgress): void {
     const { lastSeq, changedAt, history } = this.#progress;
-    const isSame = progress.lastSeq === lastSeq && progress.changedAt === changedAt &&
+    const isUnchanged = progress.lastSeq === lastSeq && progress.changedAt === changedAt &&
       progress.history === history;
-    if (isSame) return;
+    if (isUnchanged) return;
     this.#progress = copyProgress(progress);
     this.#timer ??= setTimeout(
       () => this.#write(),
@@ -121,7 +121,7 @@ export class MarkerWriter {
     );
   }
 
-  /** Writes {@linkcode Marker.checkpoint} immediately. */
+  /** Writes {@linkcode StoreMarker.checkpoint} immediately. */
   noteCheckpoint(id: string | null): void {
     this.#checkpoint = id;
     this.#write();
@@ -140,12 +140,12 @@ export class MarkerWriter {
     const marker: StoreMarker = {
       store,
       formerNames: history.restores.map((restore) => restore.store),
-      epochs: history.epochs.slice(-MARKER_EPOCHS),
+      epochs: history.epochs.slice(-MAX_MARKER_EPOCHS),
       lastSeq,
       changedAt,
       checkpoint: this.#checkpoint,
     };
-    const json = JSON.stringify({ format: FORMAT, ...marker });
+    const json = JSON.stringify({ format: MARKER_FORMAT, ...marker });
     const bytes = new TextEncoder().encode(`${json}\n${crc32(json)}\n`.padEnd(MARKER_BYTES));
     try {
       using file = Deno.openSync(this.#path, { write: true, create: true });

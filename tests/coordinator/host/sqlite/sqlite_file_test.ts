@@ -111,14 +111,17 @@ withPaths("a reader changes nothing, in any format, even after a crash", (path, 
   assert.deepEqual(readFileSync(copy), before);
 });
 
-withPaths("a coordinator starts while somebody reads, and keeps other writers out", (path) => {
-  make(path, 1);
-  using _reader = SqliteReader.open(path);
-  using log = open(path);
-  assert.throws(() => sql(path, "DELETE FROM message_pages"), /database is locked/);
-  store(log, 1);
-  assert.throws(() => sql(path, "BEGIN IMMEDIATE"), /database is locked/);
-});
+withPaths(
+  "a coordinator starts while another process reads, and keeps other writers out",
+  (path) => {
+    make(path, 1);
+    using _reader = SqliteReader.open(path);
+    using log = open(path);
+    assert.throws(() => sql(path, "DELETE FROM message_pages"), /database is locked/);
+    store(log, 1);
+    assert.throws(() => sql(path, "BEGIN IMMEDIATE"), /database is locked/);
+  },
+);
 
 withPaths(
   "earlier versions, which lock it exclusively, and this one exclude each other",
