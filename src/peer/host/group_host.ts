@@ -4,7 +4,7 @@ import { isLoopback } from "../../base/address.ts";
 import { MAX_GROUP_SIZE, type Millis, type ProcessId } from "../../base/process.ts";
 import { sum } from "../../base/sum.ts";
 import { DeliveryDigest } from "../../history/delivery_digest.ts";
-import { Journal, type Recorder } from "../../history/journal.ts";
+import { DELIVER, Journal, type Recorder } from "../../history/journal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import type { LivenessMonitor } from "../../multicast/host/liveness.ts";
 import { LOCAL_LIMITS } from "../../multicast/protocol/limits.ts";
@@ -28,9 +28,43 @@ import type { LinkSpec } from "../../net/emulation/link_spec.ts";
 import { pause } from "../../os/pause.ts";
 import { WakeUpTimer } from "../../os/wake_up_timer.ts";
 import { WallClock } from "../../os/wall_clock.ts";
-import { restoreDeliveries, saveDeliveries } from "./delivery_log.ts";
 import { MemberLinks } from "./member_links.ts";
 import { Payloads } from "./payload.ts";
+
+/** The first process number that takes two bytes. */
+const TWO_BYTE_FLAG = 0x80;
+
+/** Encodes all deliveries in a journal. */
+function saveDeliveries(journal: Journal): Uint8Array {
+  const { kind, sender } = journal.columns();
+  const state = new Uint8Array(2 * kind.length);
+  let at = 0;
+  for (let i = 0; i < kind.length; i++) {
+    if (kind[i] !== DELIVER) continue;
+    const process = sender[i]!;
+    if (process >= TWO_BYTE_FLAG) state[at++] = TWO_BYTE_FLAG | (process >>> 7);
+    state[at++] = process & 0x7f;
+  }
+  return state.slice(0, at);
+}
+
+/** Appends the deliveries that the journal is missing, and returns their count per sender. */
+function restoreDeliveries(journal: Journal, state: Uint8Array): readonly number[] {
+  const { kind, sender } = journal.columns();
+  const own = new Array<number>(MAX_GROUP_SIZE).fill(0);
+  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) own[sender[i]!]!++;
+  const counts = new Array<number>(MAX_GROUP_SIZE).fill(0);
+  for (let at = 0; at < state.length; at++) {
+    const first = state[at]!;
+    const process: ProcessId = first < TWO_BYTE_FLAG
+      ? first
+      : (first & 0x7f) << 7 | (state[++at] ?? 0);
+    if (process >= MAX_GROUP_SIZE) break; // A valid state never has such a number.
+    const seq = ++counts[process]!;
+    if (seq > own[process]!) journal.deliver(process, seq, NaN, NaN);
+  }
+  return counts.map((count, process) => Math.max(0, count - own[process]!));
+}
 
 /** The maximum number of multicasts in one turn of the event loop. */
 const MAX_MULTICASTS_PER_TURN = 512;

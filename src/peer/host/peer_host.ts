@@ -27,12 +27,12 @@ import { resolveReachable } from "../../net/tcp_client.ts";
 import type { TcpConnection } from "../../net/tcp_connection.ts";
 import { TcpServer } from "../../net/tcp_server.ts";
 import { LoadMeter } from "../../os/process_load.ts";
+import { startProgram } from "../../os/subprocess.ts";
 import { GroupHost } from "./group_host.ts";
 import { JournalTransfer } from "./journal_transfer.ts";
 import { machineId } from "./machine_id.ts";
 import { buildLinks, type LinkSource, minDelays, ownRegion } from "./run_links.ts";
 import { RunOwner } from "./run_owner.ts";
-import { crashSelf, pauseSelf } from "./self_faults.ts";
 
 /** The interval of progress reports to the comparison server. */
 const PROGRESS_INTERVAL_MS: Millis = 250;
@@ -509,4 +509,31 @@ function toPeerEvent(event: ViewSyncEvent): GroupEvent {
     members: toNames(members),
     left: left.map(({ member: { name }, why }) => ({ name, why })),
   };
+}
+
+/** Kills this process immediately, like `kill -9`. Only the kernel closes its connections. */
+function crashSelf(): void {
+  Deno.kill(Deno.pid, "SIGKILL");
+}
+
+/**
+ * Pauses this process for `ms`, starting a moment later. The kernel keeps queueing datagrams and
+ * connections meanwhile.
+ *
+ * A helper shell stops and continues the process. On Windows, or if the user's shell would take the
+ * terminal from a stopped process, the thread is blocked instead, which looks the same to others.
+ */
+function pauseSelf(ms: Millis): void {
+  if (Deno.build.os === "windows" || Deno.stdin.isTerminal()) return block(ms);
+  const script = 'kill -STOP "$1"; sleep "$0"; kill -CONT "$1"';
+  const args = ["-c", script, (ms / 1000).toFixed(3), `${Deno.pid}`];
+  try {
+    startProgram("sh", { args, stdin: "null", stdout: "null", stderr: "null" }).unref();
+  } catch {
+    block(ms); // There is no shell.
+  }
+}
+
+function block(ms: Millis): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { saveResults } from "../../../../src/lab/cli/deploy/run_results.ts";
+import { saveResults } from "../../../../src/lab/cli/deploy/deployment_runs.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../../permissions.ts";
 
 const parent = () => Deno.makeTempDir({ prefix: "mpcomm-results-" });
