@@ -37,14 +37,14 @@ export function parseChatInput(line: string): ChatInput {
   if (line.trim() === "") return { type: "nothing" };
   if (line.startsWith("//")) return { type: "text", text: line.slice(1) };
   if (!line.startsWith("/")) return { type: "text", text: line };
-  const [command = "", ...others] = line.slice(1).trim().split(/\s+/);
+  const [command = "", ...args] = line.slice(1).trim().split(/\s+/);
   if (CHAT_COMMANDS.find(command) !== undefined) {
-    if (others.length === 0) return { type: "command", command };
-    return { type: "mistake", reason: `/${command} takes nothing after it; not sent` };
+    if (args.length === 0) return { type: "command", command };
+    return { type: "mistake", reason: `/${command} takes no arguments; not sent` };
   }
-  const similar = CHAT_COMMANDS.similar(command);
-  const hint = similar === undefined
+  const suggestion = CHAT_COMMANDS.similar(command);
+  const hint = suggestion === undefined
     ? "/help lists the commands; to begin a line with /, type //"
-    : `did you mean /${similar}?`;
+    : `did you mean /${suggestion}?`;
   return { type: "mistake", reason: `no command ${quote(`/${command}`)} (${hint}); not sent` };
 }

@@ -22,9 +22,8 @@ const WAITING_THROTTLE_MS = 1000;
 export class ChatOutput extends SessionOutput implements Disposable {
   /** Whether the user has been notified of joining the chat. */
   #hasStarted = false;
-  /** Every member seen so far. */
-  readonly #known = new Set<string>();
-  #missing: readonly string[] = [];
+  readonly #seenMembers = new Set<string>();
+  #missingNames: readonly string[] = [];
   #lastMissingNotice = "";
   #missingTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -57,7 +56,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
         return this.notice(`Earlier, ${printable(sender)}: ${printable(text)}`);
       }
       case "silent":
-      case "heard": // The user is notified by the next event.
+      case "heard": // No notice: the `view` or `blocked` event that follows prints one.
         return this.event({ event: event.type, name: event.name });
       case "blocked":
         this.event({ event: "blocked", for: event.names });
@@ -88,15 +87,15 @@ export class ChatOutput extends SessionOutput implements Disposable {
    */
   leaving(inFlight: number): void {
     this.#hasStarted = true;
-    const rest = inFlight === 0 ? "" : `; lines still to be delivered: ${inFlight}`;
-    this.notice(`Saying goodbye${rest}`);
+    const pendingNote = inFlight === 0 ? "" : `; lines still to be delivered: ${inFlight}`;
+    this.notice(`Saying goodbye${pendingNote}`);
   }
 
   /** Reports how many of the user's lines no other member has seen. */
   undelivered(lines: number): void {
     this.event({ event: "undelivered", lines });
-    const which = lines === 1 ? "your last line was" : `your last ${lines} lines were`;
-    this.complain(`${which} not delivered to anybody else`);
+    const subject = lines === 1 ? "your last line was" : `your last ${lines} lines were`;
+    this.complain(`${subject} not delivered to anybody else`);
   }
 
   /** Prints the reply to a command. A terminal shows it even with `--quiet`. */
@@ -111,15 +110,15 @@ export class ChatOutput extends SessionOutput implements Disposable {
   }
 
   /** Prints the reply to `/who`. */
-  who(presences: readonly Presence[]): void {
-    const members = presences.map(({ name, state, self, path }) => ({
+  who(statuses: readonly Presence[]): void {
+    const members = statuses.map(({ name, state, self, path }) => ({
       name,
       state,
       self,
       ...(path === undefined ? {} : { path: roundPath(path) }),
     }));
     this.event({ event: "who", members });
-    this.answer(describePresence(presences));
+    this.answer(describeMembers(statuses));
   }
 
   /** Reports the rate of generated lines; 0 means off. */
@@ -140,8 +139,8 @@ export class ChatOutput extends SessionOutput implements Disposable {
     clearTimeout(this.#missingTimer);
   }
 
-  #withMarker(mark: string, text: string): string {
-    return this.#withTimestamp(`${mark}${this.wrap(text, TIME_COLUMNS + 2)}`);
+  #withMarker(marker: string, text: string): string {
+    return this.#withTimestamp(`${marker}${this.wrap(text, TIME_COLUMNS + 2)}`);
   }
 
   #withTimestamp(text: string): string {
@@ -151,11 +150,11 @@ export class ChatOutput extends SessionOutput implements Disposable {
 
   /** Prints the first notice immediately and throttles later ones. */
   #reportMissing(names: readonly string[]): void {
-    this.#missing = names;
+    this.#missingNames = names;
     if (this.#missingTimer !== undefined) return;
     this.#missingTimer = setTimeout(() => {
       this.#missingTimer = undefined;
-      if (this.#missing !== names) this.#reportMissing(this.#missing);
+      if (this.#missingNames !== names) this.#reportMissing(this.#missingNames);
     }, WAITING_THROTTLE_MS);
     const notice = `Waiting for ${nameList(names)}`;
     if (names.length === 0 || notice === this.#lastMissingNotice) return;
@@ -170,27 +169,31 @@ export class ChatOutput extends SessionOutput implements Disposable {
     this.#missingTimer = undefined;
     this.#lastMissingNotice = "";
     this.colors.assign(members);
-    const isKnown = (name: string) => this.#known.has(name);
+    const wasSeen = (name: string) => this.#seenMembers.has(name);
     if (this.#hasStarted) {
       this.#reportDeparted(departed);
-      this.#announce(joined.filter(isKnown), "is back", "are back");
-      this.#announce(joined.filter((name) => !isKnown(name)), "has joined", "have joined");
+      this.#announce(joined.filter(wasSeen), "is back", "are back");
+      this.#announce(joined.filter((name) => !wasSeen(name)), "has joined", "have joined");
     } else {
       const others = members.filter((name) => name !== this.self);
       const withOthers = others.length === 0 ? ", alone so far" : ` with ${nameList(others)}`;
-      const hint = isKnown(this.self) ? "" : "; /help lists the commands";
-      this.notice(`You are ${isKnown(this.self) ? "back " : ""}in the chat${withOthers}${hint}`);
+      const hint = wasSeen(this.self) ? "" : "; /help lists the commands";
+      this.notice(`You are ${wasSeen(this.self) ? "back " : ""}in the chat${withOthers}${hint}`);
     }
     this.#hasStarted = true;
-    for (const name of members) this.#known.add(name);
+    for (const name of members) this.#seenMembers.add(name);
   }
 
   #reportDeparted(departed: readonly FormerMember[]): void {
-    const namesWith = (why: FormerMember["why"]) =>
-      departed.filter((each) => each.why === why).map(({ name }) => name);
-    this.#announce(namesWith("left"), "has left", "have left");
-    this.#announce(namesWith("ended"), "has gone without a goodbye", "have gone without a goodbye");
-    this.#announce(namesWith("silent"), "can't be heard any more", "can't be heard any more");
+    const namesByReason = (why: FormerMember["why"]) =>
+      departed.filter((member) => member.why === why).map(({ name }) => name);
+    this.#announce(namesByReason("left"), "has left", "have left");
+    this.#announce(
+      namesByReason("ended"),
+      "has gone without a goodbye",
+      "have gone without a goodbye",
+    );
+    this.#announce(namesByReason("silent"), "can't be heard any more", "can't be heard any more");
   }
 
   #announce(names: readonly string[], singular: string, pluralForm: string): void {
@@ -207,10 +210,10 @@ const STATE_LABELS: Readonly<Record<Exclude<Presence["state"], "here">, string>>
 };
 
 /** Formats the members for `/who`: `alice (you), bob (73 ms), carol (silent)`. */
-function describePresence(presences: readonly Presence[]): string {
-  return presences.map(({ name, state, self, path }) => {
-    const remarks = self ? ["you"] : state === "here" ? describePath(path) : [STATE_LABELS[state]];
-    return nameList([name]) + (remarks.length === 0 ? "" : ` (${remarks.join(", ")})`);
+function describeMembers(statuses: readonly Presence[]): string {
+  return statuses.map(({ name, state, self, path }) => {
+    const details = self ? ["you"] : state === "here" ? describePath(path) : [STATE_LABELS[state]];
+    return nameList([name]) + (details.length === 0 ? "" : ` (${details.join(", ")})`);
   }).join(", ");
 }
 
@@ -225,7 +228,6 @@ function describePath(path: Presence["path"]): string[] {
   ];
 }
 
-/** Lower loss rates are not shown. */
 const MIN_SHOWN_LOSS_RATE = 0.01;
 
 const LIMIT_LABELS: Readonly<Partial<Record<PathLimit, readonly string[]>>> = {

@@ -22,11 +22,11 @@ export interface ChatSessionOptions {
   /** The initial rate of generated lines; 0 means off. */
   readonly generatePerSecond: number;
   /** Creates a line generator that sends through the callback. */
-  readonly createGenerator: (say: (line: string) => void) => ChatGenerator;
+  readonly createGenerator: (sendLine: (line: string) => void) => ChatGenerator;
 }
 
 /** The rate for `/start` if `--generate` was not given. */
-const DEFAULT_PER_SECOND = 1;
+const DEFAULT_LINES_PER_SECOND = 1;
 
 /** Handles input lines from a user or a script. */
 export class ChatSession {
@@ -35,22 +35,22 @@ export class ChatSession {
   readonly #isWitness: boolean;
   readonly #encoder = new TextEncoder();
   readonly #quit = Promise.withResolvers<void>();
-  readonly #perSecond: number;
+  readonly #linesPerSecond: number;
   /** Whether line generation is on. The generator starts only once the group has formed. */
   #isGenerating: boolean;
   #hasStarted = false;
-  #refusal: string | null = null;
+  #rejectionReason: string | null = null;
   #hasEnded = false;
   /** Typed or pasted lines that wait for room in the send queue. */
-  readonly #backlog: string[] = [];
-  #port: ChatMemberPort | null = null;
+  readonly #backlogLength: string[] = [];
+  #member: ChatMemberPort | null = null;
 
   constructor(options: ChatSessionOptions) {
     const { output, isWitness = false, generatePerSecond, createGenerator } = options;
     this.output = output;
     this.#isWitness = isWitness;
     this.#isGenerating = generatePerSecond > 0;
-    this.#perSecond = generatePerSecond || DEFAULT_PER_SECOND;
+    this.#linesPerSecond = generatePerSecond || DEFAULT_LINES_PER_SECOND;
     this.#generator = createGenerator((line) => {
       // A generated line is dropped if the send queue is full.
       this.#multicast(line);
@@ -64,18 +64,17 @@ export class ChatSession {
 
   /** The reason why the chat rejected this member, if it did. */
   get refusal(): string | null {
-    return this.#refusal;
+    return this.#rejectionReason;
   }
 
-  /** Attaches the session to a chat member. */
-  attach(port: ChatMemberPort): void {
-    this.#port = port;
+  attach(member: ChatMemberPort): void {
+    this.#member = member;
     this.#maybeStartGenerator();
   }
 
   handleEvent(event: ChatEvent): void {
     if (event.type === "warning" && event.isTaken) {
-      this.#refusal = event.reason;
+      this.#rejectionReason = event.reason;
       return this.end();
     }
     if (event.type === "view") this.#hasStarted = true;
@@ -89,18 +88,18 @@ export class ChatSession {
    * immediately.
    */
   type(line: string): void {
-    const before = this.#inFlight;
-    const mustWait = this.#backlog.length > 0 && parseChatInput(line).type === "text";
+    const inFlightBefore = this.#inFlight;
+    const mustWait = this.#backlogLength.length > 0 && parseChatInput(line).type === "text";
     if (mustWait || !this.#handleLine(line)) {
-      if (this.#backlog.push(line) === 1) void this.#drainBacklog();
-    } else if (!this.#hasStarted && this.#inFlight > before) {
-      this.output.notice("The line will be sent when the chat begins");
+      if (this.#backlogLength.push(line) === 1) void this.#drainBacklog();
+    } else if (!this.#hasStarted && this.#inFlight > inFlightBefore) {
+      this.output.notice("The line will be sent when the chat starts");
     }
   }
 
   /** The number of typed lines that the chat has not accepted yet. */
   get backlog(): number {
-    return this.#backlog.length;
+    return this.#backlogLength.length;
   }
 
   /**
@@ -108,26 +107,25 @@ export class ChatSession {
    * for the chat to start if there are unsent lines.
    */
   async feed(line: string, stop: AbortSignal): Promise<void> {
-    const { type, command } = { command: null, ...parseChatInput(line) };
-    const isQuit = type === "command" && command === "quit";
+    const { type: handleTypedLine, command } = { command: null, ...parseChatInput(line) };
+    const isQuit = handleTypedLine === "command" && command === "quit";
     for (;;) {
-      const isEarly = isQuit && !this.#hasStarted && this.#inFlight > 0;
-      if (this.#hasEnded || stop.aborted || !isEarly && this.#handleLine(line)) return;
+      const mustDelayQuit = isQuit && !this.#hasStarted && this.#inFlight > 0;
+      if (this.#hasEnded || stop.aborted || !mustDelayQuit && this.#handleLine(line)) return;
       await pause(RETRY_MS, stop);
     }
   }
 
-  /** Turns line generation on or off. */
   generate(isOn: boolean): void {
     if (this.#isWitness) return this.output.complain("a witness can't send lines");
     this.#isGenerating = isOn;
     if (!isOn) this.#generator.stop();
     this.#maybeStartGenerator();
-    this.output.generating(isOn ? this.#perSecond : 0);
+    this.output.generating(isOn ? this.#linesPerSecond : 0);
   }
 
   who(): void {
-    this.output.who(this.#port?.who ?? []);
+    this.output.who(this.#member?.who ?? []);
   }
 
   /** Ends the session, like `/quit`. */
@@ -139,14 +137,14 @@ export class ChatSession {
   }
 
   async #drainBacklog(): Promise<void> {
-    while (this.#backlog.length > 0 && !this.#hasEnded) {
-      if (this.#handleLine(this.#backlog[0]!)) this.#backlog.shift();
+    while (this.#backlogLength.length > 0 && !this.#hasEnded) {
+      if (this.#handleLine(this.#backlogLength[0]!)) this.#backlogLength.shift();
       else await pause(RETRY_MS);
     }
   }
 
   get #inFlight(): number {
-    return this.#port?.inFlight ?? 0;
+    return this.#member?.inFlight ?? 0;
   }
 
   /** Returns false if the send queue is full. */
@@ -173,23 +171,23 @@ export class ChatSession {
       return true;
     }
     if (this.#encoder.encode(text).length > MAX_LINE_BYTES) {
-      this.output.complain(`a line has at most ${MAX_LINE_BYTES} bytes; not sent`);
+      this.output.complain(`a line must not exceed ${MAX_LINE_BYTES} bytes; not sent`);
       return true;
     }
     return this.#multicast(text);
   }
 
   #maybeStartGenerator(): void {
-    if (this.#isGenerating && this.#hasStarted && this.#port !== null) {
-      this.#generator.start(this.#perSecond);
+    if (this.#isGenerating && this.#hasStarted && this.#member !== null) {
+      this.#generator.start(this.#linesPerSecond);
     }
   }
 
   /** Returns false if the send queue is full. */
   #multicast(text: string): boolean {
-    if (this.#port === null) return false;
+    if (this.#member === null) return false;
     try {
-      this.#port.say(text);
+      this.#member.say(text);
       return true;
     } catch (error) {
       if (error instanceof RangeError) return false;

@@ -56,7 +56,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     output,
     isWitness: witness,
     generatePerSecond: witness ? 0 : options.generate ?? 0,
-    createGenerator: (say) => new ChatGenerator(random, say),
+    createGenerator: (sendLine) => new ChatGenerator(random, sendLine),
   });
   const host = await openHost(options, group, authenticator, (event) => {
     session.handleEvent(event);
@@ -86,11 +86,11 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     await host.close();
   }
   const { malformed } = host;
-  const unseen = host.unseen + session.backlog;
-  if (unseen > 0) output.undelivered(unseen);
+  const undeliveredCount = host.unseen + session.backlog;
+  if (undeliveredCount > 0) output.undelivered(undeliveredCount);
   if (session.refusal !== null) throw new Error(session.refusal);
   if (malformed > 0) terminal.warn(describeMalformed(malformed));
-  return signals.exitCode(unseen > 0 ? 1 : 0);
+  return signals.exitCode(undeliveredCount > 0 ? 1 : 0);
 }
 
 /**
@@ -103,8 +103,8 @@ async function openHost(
   authenticator: Authenticator,
   onEvent: (event: ChatEvent) => void,
 ): Promise<ChatHost> {
-  const early: ChatEvent[] = [];
-  let emit: (event: ChatEvent) => void = (event) => early.push(event);
+  const bufferedEvents: ChatEvent[] = [];
+  let emit: (event: ChatEvent) => void = (event) => bufferedEvents.push(event);
   const host = await ChatHost.open({
     name,
     group,
@@ -114,7 +114,7 @@ async function openHost(
     onEvent: (event) => emit(event),
   });
   emit = onEvent;
-  for (const event of early) onEvent(event);
+  for (const event of bufferedEvents) onEvent(event);
   return host;
 }
 
@@ -126,18 +126,18 @@ function createRandom(
 }
 
 /**
- * Leaves the chat gracefully. After `/quit`, SIGINT or SIGTERM cuts the wait short, as a second
- * signal always does. Closing the terminal window does not.
+ * Leaves the chat gracefully. If the user typed `/quit`, one SIGINT or SIGTERM cuts the wait short;
+ * otherwise that takes a second signal. SIGHUP (a closed terminal window) never does.
  */
 async function leaveChat(host: ChatHost, signals: Signals, output: ChatOutput): Promise<void> {
   output.leaving(host.inFlight);
-  const reminder = setTimeout(() => {
-    output.notice("The others haven't answered yet; press Ctrl-C to quit at once");
+  const noticeTimer = setTimeout(() => {
+    output.notice("The others haven't answered yet; press Ctrl-C to quit immediately");
   }, SLOW_LEAVE_NOTICE_MS);
-  const leaving = host.leave();
+  const leavePromise = host.leave();
   const isInterruptible = !signals.stop.aborted;
-  if (isInterruptible) await Promise.race([leaving, signals.untilStopped()]);
+  if (isInterruptible) await Promise.race([leavePromise, signals.untilStopped()]);
   const { caught } = signals;
-  if (!isInterruptible || caught !== "SIGINT" && caught !== "SIGTERM") await leaving;
-  clearTimeout(reminder);
+  if (!isInterruptible || caught !== "SIGINT" && caught !== "SIGTERM") await leavePromise;
+  clearTimeout(noticeTimer);
 }

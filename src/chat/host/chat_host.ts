@@ -26,7 +26,6 @@ export interface ChatHostOptions
   readonly onEvent: (event: ChatEvent) => void;
 }
 
-/** The maximum number of legacy peers to remember. */
 const MAX_LEGACY_PEERS = 1000;
 
 export class ChatHost {
@@ -45,9 +44,9 @@ export class ChatHost {
    */
   static async open(options: ChatHostOptions): Promise<ChatHost> {
     const chat = new ChatHost(options);
-    const { onEvent, ...rest } = options;
+    const { onEvent, ...hostOptions } = options;
     await NamedGroupHost.open({
-      ...rest,
+      ...hostOptions,
       order: "lamport",
       makeGroup: (context, network, now) =>
         new ChatGroup({ ...context, codec: chatCodec }, { ...network, onEvent }, now),
@@ -70,7 +69,6 @@ export class ChatHost {
     return this.#host.address;
   }
 
-  /** The number of malformed datagrams received. */
   get malformed(): number {
     return this.#host.malformed;
   }
@@ -139,7 +137,7 @@ export class ChatHost {
       return true;
     }
     const { state, name, group }: OldGreeting = greeting;
-    // Current versions send this greeting too.
+    // Current versions send the `gone` greeting too, so it doesn't indicate a legacy peer.
     if (state === "gone") return true;
     // A greeting with a different group number makes a legacy peer warn its user.
     this.#sendLegacyGreeting(greeting, (group ^ 1) >>> 0 || 2);

@@ -19,26 +19,25 @@ import type { ChatCodec, ChatNews, ChatState, SentLine } from "./chat_messages.t
 const MAX_LINES = 1000;
 const MAX_CHARACTERS = 256 * 1024;
 
-/** The lines that a process missed. */
-interface Missed {
+interface MissedLines {
   readonly lines: readonly SentLine[];
   /** The number of earlier missed lines that are no longer kept. */
   readonly lost: number;
 }
 
-/** The latest lines, and the number of lines from each sender. */
+/** The recent lines of a chat, for joiners and rejoining members, with a count per sender. */
 class Transcript {
   #lines: SentLine[] = [];
-  #characters = 0;
+  #characterCount = 0;
   /**
    * Entries are never removed: a rejoining member learns from its entry which of its lines the
    * others have.
    */
-  readonly #counts = new Map<number, number>();
+  readonly #deliveredCounts = new Map<number, number>();
 
   /** Returns the number of the sender's delivered lines. */
   countOf(sender: number): number {
-    return this.#counts.get(sender) ?? 0;
+    return this.#deliveredCounts.get(sender) ?? 0;
   }
 
   /**
@@ -47,11 +46,11 @@ class Transcript {
    */
   append(line: SentLine): boolean {
     if (line.seq <= this.countOf(line.sender)) return false;
-    this.#counts.set(line.sender, line.seq);
+    this.#deliveredCounts.set(line.sender, line.seq);
     this.#lines.push(line);
-    this.#characters += line.text.length;
-    while (this.#lines.length > MAX_LINES || this.#characters > MAX_CHARACTERS) {
-      this.#characters -= this.#lines.shift()!.text.length;
+    this.#characterCount += line.text.length;
+    while (this.#lines.length > MAX_LINES || this.#characterCount > MAX_CHARACTERS) {
+      this.#characterCount -= this.#lines.shift()!.text.length;
     }
     return true;
   }
@@ -62,18 +61,18 @@ class Transcript {
   }
 
   get state(): ChatState {
-    return { lines: this.#lines, counts: this.#counts };
+    return { lines: this.#lines, counts: this.#deliveredCounts };
   }
 
   /** Merges a transferred state, and returns the lines that were new. */
-  restore({ lines, counts }: ChatState): Missed {
+  restore({ lines, counts }: ChatState): MissedLines {
     let count = 0;
     for (const [sender, sentCount] of counts) {
       count += Math.max(0, sentCount - this.countOf(sender));
     }
     const missed = lines.filter((line) => this.append(line));
     for (const [sender, sentCount] of counts) {
-      this.#counts.set(sender, Math.max(sentCount, this.countOf(sender)));
+      this.#deliveredCounts.set(sender, Math.max(sentCount, this.countOf(sender)));
     }
     return { lines: missed, lost: Math.max(0, count - missed.length) };
   }
@@ -83,11 +82,11 @@ function toLineEvent(type: "deliver" | "earlier", { name, seq, text }: SentLine)
   return { type, sender: name, seq, text };
 }
 
-/** A joiner receives at least a part of the transcript within this time. */
+/** How long a joiner waits for the next part of the transcript. */
 const STATE_TIMEOUT_MS: Millis = 5000;
 
 /** The number of earlier lines that a joiner shows. */
-const MAX_EARLIER = 30;
+const MAX_EARLIER_LINES = 30;
 
 const MAX_QUEUED_LINES = 1000;
 
@@ -96,7 +95,7 @@ export interface ChatGroupOptions
   readonly codec: ChatCodec;
 }
 
-/** The network below and the user above. The methods must not call back into the chat. */
+/** Sends datagrams and reports events. The methods must not call back into the chat. */
 export interface ChatOutbox extends NamedGroupOutbox {
   onEvent(event: ChatNews): void;
 }
@@ -115,7 +114,7 @@ export class ChatGroup extends NamedGroup {
         stateTimeoutMs: STATE_TIMEOUT_MS,
         maxQueued: MAX_QUEUED_LINES,
       },
-      new Conversation(options.self.id, codec, outbox),
+      new ChatApplication(options.self.id, codec, outbox),
       outbox,
       now,
     );
@@ -134,18 +133,17 @@ export class ChatGroup extends NamedGroup {
 }
 
 /** The chat's replicated state: its transcript. */
-class Conversation implements Application {
+class ChatApplication implements Application {
   readonly #self: number;
   readonly #codec: ChatCodec;
   readonly #outbox: Pick<ChatOutbox, "onEvent">;
   readonly #transcript = new Transcript();
   #hasJoined = false;
   /** The events for missed lines, which are held back until the view has been reported. */
-  #missed: readonly ChatNews[] = [];
+  #missedEvents: readonly ChatNews[] = [];
 
   /**
-   * A member resends its lines in whichever chat it ends up in, and nothing depends on a
-   * transcript.
+   * Two chats can always merge: members resend their lines, and nothing depends on the transcript.
    */
   readonly hasHistory = false;
 
@@ -175,11 +173,13 @@ class Conversation implements Application {
       .map((line) => this.#codec.encodeLine(line));
     const { lines, lost } = this.#transcript.restore(state);
     if (!this.#hasJoined) {
-      this.#missed = lines.slice(-MAX_EARLIER).map((line) => toLineEvent("earlier", line));
+      this.#missedEvents = lines.slice(-MAX_EARLIER_LINES).map((line) =>
+        toLineEvent("earlier", line)
+      );
       return { ownCount, toResend };
     }
-    const reason = `${lost} lines that you missed are no longer known`;
-    this.#missed = [
+    const reason = `${lost} lines that you missed are no longer available`;
+    this.#missedEvents = [
       ...lost === 0 ? [] : [{ type: "warning", reason } as const],
       ...lines.map((line) => toLineEvent("deliver", line)),
     ];
@@ -194,8 +194,8 @@ class Conversation implements Application {
     this.#outbox.onEvent(event);
     if (event.type !== "view") return;
     this.#hasJoined = true;
-    const missed = this.#missed;
-    this.#missed = [];
+    const missed = this.#missedEvents;
+    this.#missedEvents = [];
     for (const missedEvent of missed) this.#outbox.onEvent(missedEvent);
   }
 }

@@ -4,12 +4,11 @@ import type { NamedGroupEvent } from "../../multicast/protocol/discovery/named_g
 
 /** A line of the chat, as its sender multicasts it. */
 export interface ChatLine {
-  /** Counts the sender's lines from 1, over all views. */
+  /** The sender's sequence number. It starts at 1 and continues across views. */
   readonly seq: number;
   readonly text: string;
 }
 
-/** A line with its sender. */
 export interface SentLine extends ChatLine {
   /** The sender's member ID. */
   readonly sender: number;

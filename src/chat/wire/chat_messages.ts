@@ -1,7 +1,7 @@
 /**
  * Encodes a chat's lines, and its state for joiners. The format is in docs/PROTOCOL.md.
  *
- * They are rare, so unlike frames they use the msgpack library.
+ * These messages are rare, so unlike frames they use the msgpack library.
  */
 
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
@@ -10,19 +10,19 @@ import { type Check, integer, inUtf8, invalidField, text } from "../../codec/val
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
 
-/** The longest line, in bytes of UTF-8. */
+/** The maximum length of a line in UTF-8. */
 export const MAX_LINE_BYTES = 65_536;
 
-/** The longest name of a member, in UTF-16 units. */
+/** The maximum length of a member's name, in UTF-16 code units. */
 export const MAX_CHAT_NAME = 64;
 
-/** The first element of a line. */
+/** The type tag, which is the first element of an encoded line. */
 const LINE_KIND = 0;
 
-/** Far more than any member sends. */
+/** A limit for decoded tables, far above what any member sends. */
 const MAX_ROWS = 1_000_000;
 
-const positive = integer(1, MAX_SEQ);
+const positiveInteger = integer(1, MAX_SEQ);
 const encoder = new TextEncoder();
 
 const lineText: Check<string> = (value, field) => {
@@ -30,20 +30,20 @@ const lineText: Check<string> = (value, field) => {
   throw invalidField(field, `a string of at most ${MAX_LINE_BYTES} bytes`);
 };
 
-const line = new Tuple<ChatLine>({ seq: positive, text: lineText });
+const line = new Tuple<ChatLine>({ seq: positiveInteger, text: lineText });
 const sentLines = table(
   new Tuple<SentLine>({
-    sender: positive,
+    sender: positiveInteger,
     name: inUtf8(text(1, MAX_CHAT_NAME)),
-    seq: positive,
+    seq: positiveInteger,
     text: lineText,
   }),
   MAX_ROWS,
 );
 const counts = table(
   new Tuple<{ readonly sender: number; readonly count: number }>({
-    sender: positive,
-    count: positive,
+    sender: positiveInteger,
+    count: positiveInteger,
   }),
   MAX_ROWS,
 );
@@ -53,13 +53,13 @@ export const chatCodec: ChatCodec = {
     const wellFormed = text.toWellFormed();
     const bytes = encoder.encode(wellFormed).length;
     if (bytes > MAX_LINE_BYTES) {
-      throw new RangeError(`A line has at most ${MAX_LINE_BYTES} bytes, not ${bytes}`);
+      throw new RangeError(`A line must not exceed ${MAX_LINE_BYTES} bytes, got ${bytes}`);
     }
     return encode([LINE_KIND, ...line.write({ seq, text: wellFormed })]);
   },
   decodeLine: (bytes) =>
     tryDecode(() => {
-      const [kind, ...fields] = elements(bytes, 1 + line.length);
+      const [kind, ...fields] = decodeArray(bytes, 1 + line.length);
       return kind === LINE_KIND ? line.read(fields) : null;
     }),
   encodeState({ lines, counts: sentCounts }) {
@@ -68,7 +68,7 @@ export const chatCodec: ChatCodec = {
   },
   decodeState: (bytes) =>
     tryDecode((): ChatState => {
-      const [lines, rows] = elements(bytes, 2);
+      const [lines, rows] = decodeArray(bytes, 2);
       const sentCounts = counts.read(rows, "counts").map(({ sender, count }) =>
         [sender, count] as const
       );
@@ -85,10 +85,10 @@ function tryDecode<T>(decode: () => T): T | null {
   }
 }
 
-function elements(bytes: Uint8Array, length: number): readonly unknown[] {
+function decodeArray(bytes: Uint8Array, length: number): readonly unknown[] {
   const value = decodeValue(bytes);
   if (Array.isArray(value) && value.length === length) return value;
-  throw new TypeError(`An array of ${length} elements is expected`);
+  throw new TypeError(`Expected an array of ${length} elements`);
 }
 
 /** Copies the result, because the library reuses its buffer. */

@@ -9,25 +9,25 @@ import { DATAGRAM_VERSION, numbered, Tuple } from "../../codec/tuples.ts";
 import { integer, inUtf8, text } from "../../codec/validation.ts";
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 
-const KIND = 8;
+const GREETING_KIND = 8;
 
 export interface OldGreeting {
-  /** Identifies the list of members: 1 to 2^32 - 1. */
+  /** A hash of the member list, from 1 to 2^32 - 1. */
   readonly group: number;
   readonly name: string;
   readonly id: number;
   readonly host: string;
   readonly port: number;
   /**
-   * `outside`: the process is looking for a chat. `gone`: it takes no part. `released` answers
-   * `gone`.
+   * The legacy protocol's states. `outside`: looking for a chat. `gone`: not participating.
+   * `released`: the reply to `gone`. Current versions only send `gone`.
    */
   readonly state: "outside" | "inside" | "gone" | "barred" | "released" | "taken" | "stuck";
   readonly chat: number;
   readonly size: number;
 }
 
-const greetings = new Tuple<OldGreeting>({
+const greetingTuple = new Tuple<OldGreeting>({
   group: integer(1, MAX_SEQ),
   name: inUtf8(text(1, 64)),
   id: integer(1, MAX_SEQ),
@@ -39,20 +39,20 @@ const greetings = new Tuple<OldGreeting>({
 });
 
 /** The fields follow the format version and the kind. */
-const FIELDS_AT = 2;
+const FIRST_FIELD_INDEX = 2;
 
 export function isOldGreeting(bytes: Uint8Array): boolean {
-  return bytes[0] === 0x9a && bytes[1] === DATAGRAM_VERSION && bytes[2] === KIND;
+  return bytes[0] === 0x9a && bytes[1] === DATAGRAM_VERSION && bytes[2] === GREETING_KIND;
 }
 
 export function encodeOldGreeting(greeting: OldGreeting): Uint8Array {
-  return encodeValue(greetings.write(greeting, [DATAGRAM_VERSION, KIND])).slice();
+  return encodeValue(greetingTuple.write(greeting, [DATAGRAM_VERSION, GREETING_KIND])).slice();
 }
 
 /** Decodes a datagram for which {@linkcode isOldGreeting} holds; null if it is malformed. */
 export function decodeOldGreeting(bytes: Uint8Array): OldGreeting | null {
   try {
-    return greetings.read(decodeValue(bytes) as unknown[], FIELDS_AT);
+    return greetingTuple.read(decodeValue(bytes) as unknown[], FIRST_FIELD_INDEX);
   } catch {
     return null;
   }

@@ -6,7 +6,9 @@ export interface CompareStats {
   /** The number of eligible processes at the latest poll. */
   readonly registered: number;
   readonly isRunning: boolean;
-  /** The number of runs that kept all promises, violated one, or couldn't be checked in full. */
+  /**
+   * `kept`: all promised properties held. `failed`: not fully checked. The keys are metric labels.
+   */
   readonly runs: Readonly<Record<"kept" | "violated" | "failed", number>>;
 }
 

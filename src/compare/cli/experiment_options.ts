@@ -16,10 +16,8 @@ const SECOND_MS = 1000;
 const HOUR_MS = 3600 * SECOND_MS;
 const MIB_BYTES = 1024 * 1024;
 
-/** The range of `--messages`. */
 export const MESSAGE_COUNT_RANGE = { min: 0, max: 10_000_000 };
 
-/** The values of `--log`. */
 const LOG_MODES = ["full", "none"] as const;
 
 /** Returns the value parser of `--messages`. */
@@ -140,10 +138,10 @@ export function checkLive(
   { live, liveListen, warmUp }: Pick<LiveOptions, "live" | "liveListen"> & { warmUp: number },
 ): void {
   if (live && warmUp > 0) {
-    throw new UsageError("--warm-up: with --live, each run is shown, so all of them count");
+    throw new UsageError("--warm-up: can't be combined with --live, which shows every run");
   }
   if (!live && liveListen !== undefined) {
-    throw new UsageError("--live-listen: there is no page without --live");
+    throw new UsageError("--live-listen: requires --live");
   }
 }
 

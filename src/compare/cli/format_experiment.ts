@@ -21,7 +21,7 @@ export interface Experiment extends
   /** The names of the processes, if given. */
   readonly names?: readonly string[] | undefined;
   readonly messages: number;
-  /** Undefined if it hasn't been drawn yet. */
+  /** Undefined until a random seed has been chosen. */
   readonly seed: number | undefined;
   /** The planned faults; undefined for commands that can't inject any. */
   readonly faults?: FaultOptions | undefined;
@@ -65,7 +65,7 @@ const FAULT_LABELS: Readonly<Record<string, string>> = {
 export function experimentFacts(experiment: Experiment): (readonly [string, string])[] {
   const { peers, messages, order, interval, payloadBytes, log } = experiment;
   const { outstanding, senders, warmUp, seed, faults } = experiment;
-  const planned = faults === undefined ? {} : formatFaultOptions(faults);
+  const faultOptionValues = faults === undefined ? {} : formatFaultOptions(faults);
   return [
     ["Processes", String(peers)],
     ["Messages per sender", String(messages)],
@@ -74,11 +74,11 @@ export function experimentFacts(experiment: Experiment): (readonly [string, stri
     ["Interval", interval.maxMs === 0 ? "none: as fast as possible" : formatInterval(interval)],
     ["Payload", payloadBytes === 1 ? "1 byte" : `${payloadBytes} bytes`],
     ...(outstanding === undefined ? [] : [["Outstanding messages", String(outstanding)]] as const),
-    ...(warmUp > 0 ? [["Runs to warm up", String(warmUp)]] as const : []),
+    ...(warmUp > 0 ? [["Warm-up runs", String(warmUp)]] as const : []),
     ...(seed === undefined ? [] : [["Seed", String(seed)]] as const),
     ...(log === "full" ? [] : [["Logs", "none: checked by counts and fingerprints"]] as const),
     ...Object.entries(FAULT_LABELS).flatMap(([option, name]) => {
-      const value = planned[option];
+      const value = faultOptionValues[option];
       return value === undefined ? [] : [[name, value.replaceAll(",", ", ")]] as const;
     }),
   ];

@@ -52,10 +52,10 @@ export async function sendStartSignal(): Promise<void> {
   }
 }
 
-/** The environment variable with the lab's provenance. */
+/** The environment variable that holds the {@linkcode LabProvenance}, as JSON. */
 export const PROVENANCE_VARIABLE = "MPCOMM_PROVENANCE";
 
-/** The lab's part of a report's provenance. */
+/** How the lab produced the run, for the report. */
 export interface LabProvenance {
   /** The lab's command line. */
   readonly command: string;

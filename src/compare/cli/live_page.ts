@@ -19,12 +19,11 @@ import type { LiveOptions } from "./experiment_options.ts";
 /** The maximum number of events per run on the live page. The report has more. */
 const MAX_EVENTS = 20_000;
 
-/** The interval between progress updates. */
-const PROGRESS_MS = 250;
+const PROGRESS_INTERVAL_MS = 250;
 
 /** How long viewers get to receive the remaining messages when the page closes. */
 const CLOSE_TIMEOUT_MS = 5000;
-const STOPPED_CLOSE_TIMEOUT_MS = 3000;
+const INTERRUPTED_CLOSE_TIMEOUT_MS = 3000;
 
 /** A run that is about to be shown. */
 export interface FollowedRun {
@@ -39,15 +38,14 @@ export interface FollowedRun {
 export class LivePage {
   readonly #server: LiveServer;
   readonly #terminal: Terminal;
-  readonly #waitMs: number;
+  readonly #viewerTimeoutMs: number;
   /** The IDs of the messages that new viewers get until the experiment ends. */
-  #experimentMessages: number[] = [];
+  #experimentMessageIds: number[] = [];
   /** The IDs of the messages that new viewers get until the run ends. */
-  #runMessages: number[] = [];
-  #lastMembers: number | null = null;
-  /** The last published list of members. */
-  #shownMembers = "";
-  #lastProgress: number | null = null;
+  #runMessageIds: number[] = [];
+  #membersMessageId: number | null = null;
+  #lastMembersJson = "";
+  #progressMessageId: number | null = null;
   #nextProgressAt = 0;
   #hasWaited = false;
   #hasEnded = false;
@@ -82,67 +80,67 @@ export class LivePage {
   private constructor(server: LiveServer, terminal: Terminal, waitMs: number) {
     this.#server = server;
     this.#terminal = terminal;
-    this.#waitMs = waitMs;
+    this.#viewerTimeoutMs = waitMs;
   }
 
   /**
-   * Waits for the first viewer, the timeout, Enter or the signal; the end of input doesn't count as
+   * Waits for the first viewer, the timeout, Enter or `stop`. The end of input doesn't count as
    * Enter. Only the first call waits.
    */
   async waitForViewer(stop: AbortSignal): Promise<void> {
-    if (this.#hasWaited || this.#waitMs === 0 || this.#server.feed.readers > 0) return;
+    if (this.#hasWaited || this.#viewerTimeoutMs === 0 || this.#server.feed.readers > 0) return;
     this.#hasWaited = true;
     const isInteractive = this.#terminal.isStdinTerminal && !await isInBackground();
-    const over = new AbortController();
-    const timeout = AbortSignal.timeout(this.#waitMs);
-    const end = AbortSignal.any([stop, timeout, over.signal]);
-    const enter = labEnter() ?? (isInteractive ? untilEnter(this.#terminal, end) : null);
+    const waitController = new AbortController();
+    const timeout = AbortSignal.timeout(this.#viewerTimeoutMs);
+    const waitSignal = AbortSignal.any([stop, timeout, waitController.signal]);
+    const enterPressed = labEnter() ??
+      (isInteractive ? untilEnter(this.#terminal, waitSignal) : null);
     this.#terminal.print(
-      enter === null
-        ? "Starting when somebody opens the page"
-        : "Starting when somebody opens the page or presses Enter",
+      enterPressed === null
+        ? "Starting when the page is opened"
+        : "Starting when the page is opened or you press Enter",
     );
     await Promise.race([
       this.#server.feed.firstReader,
-      untilAborted(end),
-      ...(enter === null ? [] : [enter]),
+      untilAborted(waitSignal),
+      ...(enterPressed === null ? [] : [enterPressed]),
     ]);
-    over.abort();
+    waitController.abort();
     if (timeout.aborted && !stop.aborted) {
       this.#terminal.print("Nobody has opened the page: starting anyway");
     }
   }
 
-  /** Publishes the start of an experiment. */
   startExperiment(experiment: {
     readonly orders: readonly string[];
     readonly wanted: number | null;
     readonly messagesPerPeer: number;
     readonly senders: number | null;
   }): void {
-    this.#forgetExperiment();
+    this.#withdrawExperiment();
     this.#retain({ type: "begin", ...experiment });
   }
 
   /** Publishes the members that have registered so far. */
-  members(members: readonly LiveMember[]): void {
+  members(publishMembers: readonly LiveMember[]): void {
     const message = {
       type: "members",
-      members: members.map(({ name, region }) => ({ name, region })),
+      members: publishMembers.map(({ name, region }) => ({ name, region })),
     } as const;
     const text = JSON.stringify(message);
-    if (this.#lastMembers !== null && text === this.#shownMembers) return;
-    this.#shownMembers = text;
-    this.#lastMembers = this.#replace(this.#lastMembers, message);
+    if (this.#membersMessageId !== null && text === this.#lastMembersJson) return;
+    this.#lastMembersJson = text;
+    this.#membersMessageId = this.#replace(this.#membersMessageId, message);
   }
 
   /** Publishes the start of a run, and returns the receiver for its events. */
-  order({ order, processes, messages, log }: FollowedRun): RunViewer {
-    this.#forgetRun();
+  order({ order: startRun, processes, messages, log }: FollowedRun): RunViewer {
+    this.#withdrawRun();
     const startAt = Date.now();
     this.#retain({
       type: "order",
-      order,
+      order: startRun,
       processes: processes.map(({ name, region }) => ({ name, region })),
       messages,
       maxEvents: log ? MAX_EVENTS : 0,
@@ -153,21 +151,21 @@ export class LivePage {
       onJoined: (process, region, machine) => {
         if (!machines.includes(machine)) machines.push(machine);
         const clock = machines.indexOf(machine);
-        this.#runMessages.push(this.#publish({ type: "joined", process, region, clock }));
+        this.#runMessageIds.push(this.#publish({ type: "joined", process, region, clock }));
       },
       onReturned: (process, formerly, { name, region }) => {
-        this.#runMessages.push(
+        this.#runMessageIds.push(
           this.#publish({ type: "returned", process, formerly, name, region }),
         );
       },
-      onEvents: (process, events) => this.#events(process, events, startAt),
-      onView: (process, { after, restored, number, members, left, since, at }) => {
-        const record = { after, restored, number, members, left };
+      onEvents: (process, events) => this.#publishEvents(process, events, startAt),
+      onView: (process, { after, restored, number, members: publishMembers, left, since, at }) => {
+        const record = { after, restored, number, members: publishMembers, left };
         const times = {
           since: roundToMicroseconds(since - startAt),
           at: roundToMicroseconds(at - startAt),
         };
-        this.#runMessages.push(this.#publish({ type: "view", process, ...record, ...times }));
+        this.#runMessageIds.push(this.#publish({ type: "view", process, ...record, ...times }));
       },
     };
   }
@@ -175,8 +173,8 @@ export class LivePage {
   progress({ processes, slowest }: RunProgress): void {
     const now = performance.now();
     if (now < this.#nextProgressAt) return;
-    this.#nextProgressAt = now + PROGRESS_MS;
-    this.#lastProgress = this.#replace(this.#lastProgress, {
+    this.#nextProgressAt = now + PROGRESS_INTERVAL_MS;
+    this.#progressMessageId = this.#replace(this.#progressMessageId, {
       type: "progress",
       multicast: processes.map(({ multicast }) => multicast),
       delivered: processes.map(({ delivered }) => delivered),
@@ -190,23 +188,23 @@ export class LivePage {
   }
 
   /** Publishes the report of a finished experiment. The last report ends the feed. */
-  report(report: ReportData, isLast: boolean): void {
-    this.#forgetExperiment();
-    this.#retain({ type: "report", report });
+  report(publishReport: ReportData, isLast: boolean): void {
+    this.#withdrawExperiment();
+    this.#retain({ type: "report", report: publishReport });
     if (!isLast) return;
     this.#end();
     // New viewers get the report as a file that they can save.
-    this.#server.setPage(htmlReport(report));
+    this.#server.setPage(htmlReport(publishReport));
   }
 
   /** Publishes a failure, unless the last report has been published. */
   failure(reason: string): void {
     if (this.#hasEnded) return;
-    this.#forgetExperiment();
+    this.#withdrawExperiment();
     this.#retain({ type: "failure", reason });
   }
 
-  /** Keeps the page available until the signal, if a user is attending the terminal. */
+  /** Keeps the page available until `stop` is aborted, if stderr is a terminal. */
   async keepServing(stop: AbortSignal): Promise<void> {
     if (!this.#terminal.isStderrTerminal || stop.aborted) return;
     this.#terminal.request(`The report stays available at ${this.#server.url} until Ctrl-C`);
@@ -219,19 +217,19 @@ export class LivePage {
    */
   async close(stop: AbortSignal): Promise<void> {
     this.#end();
-    await this.#server.close(stop.aborted ? STOPPED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
+    await this.#server.close(stop.aborted ? INTERRUPTED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
   }
 
-  #events(process: number, events: SeenEvents, startAt: number): void {
-    const known = (value: number) => Number.isNaN(value) ? null : value;
-    this.#runMessages.push(this.#publish({
+  #publishEvents(process: number, events: SeenEvents, startAt: number): void {
+    const nanToNull = (value: number) => Number.isNaN(value) ? null : value;
+    this.#runMessageIds.push(this.#publish({
       type: "events",
       process,
       kind: Array.from(events.kind),
       sender: Array.from(events.sender),
       seq: Array.from(events.seq),
-      time: Array.from(events.time, known),
-      at: Array.from(events.at, (ms) => known(roundToMicroseconds(ms - startAt))),
+      time: Array.from(events.time, nanToNull),
+      at: Array.from(events.at, (ms) => nanToNull(roundToMicroseconds(ms - startAt))),
     }));
   }
 
@@ -248,28 +246,28 @@ export class LivePage {
 
   /** Publishes a message that is retained until the experiment ends. */
   #retain(message: LiveMessage): void {
-    this.#experimentMessages.push(this.#publish(message));
+    this.#experimentMessageIds.push(this.#publish(message));
   }
 
   /** Publishes a message that replaces an earlier one. */
-  #replace(last: number | null, message: LiveMessage): number {
-    if (last !== null) this.#server.feed.withdraw(last);
+  #replace(previousId: number | null, message: LiveMessage): number {
+    if (previousId !== null) this.#server.feed.withdraw(previousId);
     return this.#publish(message);
   }
 
-  #forgetExperiment(): void {
-    this.#forgetRun();
-    for (const id of this.#experimentMessages) this.#server.feed.withdraw(id);
-    if (this.#lastMembers !== null) this.#server.feed.withdraw(this.#lastMembers);
-    this.#experimentMessages = [];
-    this.#lastMembers = null;
+  #withdrawExperiment(): void {
+    this.#withdrawRun();
+    for (const id of this.#experimentMessageIds) this.#server.feed.withdraw(id);
+    if (this.#membersMessageId !== null) this.#server.feed.withdraw(this.#membersMessageId);
+    this.#experimentMessageIds = [];
+    this.#membersMessageId = null;
   }
 
-  #forgetRun(): void {
-    for (const id of this.#runMessages) this.#server.feed.withdraw(id);
-    if (this.#lastProgress !== null) this.#server.feed.withdraw(this.#lastProgress);
-    this.#runMessages = [];
-    this.#lastProgress = null;
+  #withdrawRun(): void {
+    for (const id of this.#runMessageIds) this.#server.feed.withdraw(id);
+    if (this.#progressMessageId !== null) this.#server.feed.withdraw(this.#progressMessageId);
+    this.#runMessageIds = [];
+    this.#progressMessageId = null;
     this.#nextProgressAt = 0;
   }
 }
@@ -279,7 +277,6 @@ async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> 
   if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }
 
-/** Rounds milliseconds to microsecond precision. */
 function roundToMicroseconds(ms: number): number {
   return Math.round(ms * 1000) / 1000;
 }

@@ -30,7 +30,7 @@ export async function loggedReport(
   source: LogSource,
   onUnreadable: () => void = () => {},
 ): Promise<ReportData> {
-  const orders: OrderReport[] = [];
+  const runReports: OrderReport[] = [];
   const origins: (string | null)[] = [];
   for (const checked of runs) {
     const { directory, run, damaged, latencyOf, notes, uncheckable, logNames } = checked.logged;
@@ -47,9 +47,9 @@ export async function loggedReport(
     });
     const { delays, origin } = reportedLinks(run, latencyOf, notes.delaysMs);
     origins.push(origin);
-    orders.push(
+    runReports.push(
       await reportRun({
-        event: fullEvent(checked),
+        event: summarizeLoggedRun(checked),
         judgement: checked.judgement,
         // Unusable logs don't show which processes finished either.
         ...(isUnusable(checked.logged)
@@ -68,15 +68,15 @@ export async function loggedReport(
     );
   }
   return multicastReport(
-    orders,
-    loggedProvenance(runs, source),
+    runReports,
+    buildProvenance(runs, source),
     origins.find((origin) => origin !== null) ?? null,
     { isPlanned: runs.every(({ logged }) => logged.notes.messagesPerPeer !== null) },
   );
 }
 
-/** Returns the run's event, completed with the notes in `run.json`. */
-function fullEvent({ logged, judgement, event }: CheckedLog): RunEvent {
+/** Returns the run's summary, including the notes in `run.json`. */
+function summarizeLoggedRun({ logged, judgement, event }: CheckedLog): RunEvent {
   const { messagesPerPeer, senders, datagrams, bytes, isUnpaced } = logged.notes;
   return loggedEvent(logged, judgement, {
     messagesPerPeer: messagesPerPeer ?? mostMulticast(logged.run),
@@ -88,32 +88,38 @@ function fullEvent({ logged, judgement, event }: CheckedLog): RunEvent {
 }
 
 /** Matches `--report` and its shell-quoted value. */
-const REPORT_OPTION = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
+const REPORT_OPTION_PATTERN = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
 
-/** Returns the provenance. It names the original command if that produces exactly these runs. */
-function loggedProvenance(
+/**
+ * Returns how the report was made. It names the original command if rerunning that command would
+ * produce exactly these runs, and otherwise `mpcomm report`.
+ */
+function buildProvenance(
   runs: readonly CheckedLog[],
   { dir, order, out }: LogSource,
 ): Provenance {
   const allNotes = runs.map(({ logged }) => logged.notes);
-  const first = <Key extends keyof RunNotes>(key: Key) =>
+  const findFirstNote = <Key extends keyof RunNotes>(key: Key) =>
     allNotes.map((notes) => notes[key]).find((value) => value !== null) ?? null;
-  const [command, ...others] = new Set(allNotes.map((notes) => notes.command));
+  const [command, ...otherCommands] = new Set(allNotes.map((notes) => notes.command));
   const facts = allNotes.find(({ facts }) => facts.length > 0)?.facts ?? [];
-  const version = first("version") ?? BUILD;
-  const isReproducible = command !== null && command !== undefined && others.length === 0 &&
-    producesExactly(command, runs);
+  const version = findFirstNote("version") ?? BUILD;
+  const isReproducible = command !== null && command !== undefined && otherCommands.length === 0 &&
+    producesSameOrders(command, runs);
   if (isReproducible) return { version, command, facts };
-  const origins = [command, ...others].flatMap((each) => each ?? [])
-    .map((each) => ["The logs were made by", each.replaceAll(REPORT_OPTION, "")] as const);
+  const origins = [command, ...otherCommands].flatMap((origin) => origin ?? [])
+    .map((origin) =>
+      ["The logs were made by", origin.replaceAll(REPORT_OPTION_PATTERN, "")] as const
+    );
   const args = ["mpcomm", "report", dir, ...optionArgs({ "--order": order, "--out": out })];
   return { version, command: commandLine(args), facts: [...facts, ...origins] };
 }
 
 /** Returns whether the command produces runs of exactly these orders. */
-function producesExactly(command: string, runs: readonly CheckedLog[]): boolean {
-  const orders = runs.map(({ logged }) => logged.order);
+function producesSameOrders(command: string, runs: readonly CheckedLog[]): boolean {
+  const runReports = runs.map(({ logged }) => logged.order);
   if (runs.some(({ logged }) => logged.metadata.order !== logged.order)) return false;
-  const made = / --order ([\w,-]+)/.exec(command)?.[1];
-  return made === undefined || made.split(",").sort().join() === orders.sort().join();
+  const orderOption = / --order ([\w,-]+)/.exec(command)?.[1];
+  return orderOption === undefined ||
+    orderOption.split(",").sort().join() === runReports.sort().join();
 }

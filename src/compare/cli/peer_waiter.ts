@@ -10,7 +10,7 @@ import { pause } from "../../os/pause.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 
 /** The polling interval while processes are missing. */
-const POLL_MS: Millis = 150;
+const POLL_INTERVAL_MS: Millis = 150;
 
 /**
  * If the number of processes is unknown, the run starts after this long without a new registration.
@@ -50,54 +50,56 @@ export class PeerWaiter {
   }
 
   /**
-   * Waits for the wanted number of members, and returns all eligible ones. Returns null on a
+   * Waits for the expected number of members, and returns all eligible ones. Returns null on a
    * timeout or a signal.
    */
   async wait(): Promise<readonly Member[] | null> {
-    const end = performance.now() + this.#options.timeoutMs;
-    const { wanted } = this;
+    const deadline = performance.now() + this.#options.timeoutMs;
+    const { wanted: expectedCount } = this;
     let count = 0;
     // If members are already registered at the first poll, don't wait for more.
     let settledAt = 0;
-    for (let isFirst = true;; isFirst = false) {
-      const registered = await this.#list();
+    for (let isFirstPoll = true;; isFirstPoll = false) {
+      const registered = await this.#listRegistered();
       if (registered === null) return null;
-      const members = this.#eligible(registered);
+      const members = this.#filterEligible(registered);
       this.#onMembers(members);
-      const now = performance.now();
-      if (!isFirst && members.length !== count) settledAt = now + SETTLE_MS;
+      const listEligible = performance.now();
+      if (!isFirstPoll && members.length !== count) settledAt = listEligible + SETTLE_MS;
       count = members.length;
-      const isSettled = wanted !== undefined || now >= Math.min(settledAt, end);
-      if (count >= (wanted ?? 1) && isSettled) {
+      const isSettled = expectedCount !== undefined ||
+        listEligible >= Math.min(settledAt, deadline);
+      if (count >= (expectedCount ?? 1) && isSettled) {
         this.#terminal.progress("");
         this.#reportExcluded(registered.filter((member) => !members.includes(member)));
         return members;
       }
-      if (isFirst) this.#terminal.print(describeWait(wanted));
-      this.#terminal.progress(`${count}${wanted === undefined ? "" : ` of ${wanted}`} registered`);
+      if (isFirstPoll) this.#terminal.print(describeWait(expectedCount));
+      this.#terminal.progress(
+        `${count}${expectedCount === undefined ? "" : ` of ${expectedCount}`} registered`,
+      );
       if (this.#stop.aborted) return null;
-      if (now >= end) {
+      if (listEligible >= deadline) {
         this.#reportTimeout(members);
         return null;
       }
-      await pause(POLL_MS, this.#stop);
+      await pause(POLL_INTERVAL_MS, this.#stop);
     }
   }
 
-  /** Returns the members that are eligible now. */
   async now(): Promise<readonly Member[]> {
-    return this.#eligible(
+    return this.#filterEligible(
       await listMembers(this.#options.manager, { authenticator: this.#authenticator }),
     );
   }
 
-  #eligible(registered: readonly Member[]): readonly Member[] {
+  #filterEligible(registered: readonly Member[]): readonly Member[] {
     const { names } = this.#options;
     return registered.filter(({ name }) => names?.includes(name) ?? true);
   }
 
   /** Lists the registered members, or returns null if a signal arrives first. */
-  async #list(): Promise<readonly Member[] | null> {
+  async #listRegistered(): Promise<readonly Member[] | null> {
     try {
       return await listMembers(this.#options.manager, {
         signal: this.#stop,
@@ -109,9 +111,11 @@ export class PeerWaiter {
     }
   }
 
-  #reportExcluded(others: readonly Member[]): void {
-    if (others.length === 0) return;
-    this.#terminal.print(`Registered, but excluded: ${nameList(others.map(({ name }) => name))}`);
+  #reportExcluded(excludedMembers: readonly Member[]): void {
+    if (excludedMembers.length === 0) return;
+    this.#terminal.print(
+      `Registered, but excluded: ${nameList(excludedMembers.map(({ name }) => name))}`,
+    );
   }
 
   #reportTimeout(members: readonly Member[]): void {
@@ -125,9 +129,9 @@ export class PeerWaiter {
   }
 }
 
-function describeWait(wanted: number | undefined): string {
-  if (wanted === 1) return "Waiting for 1 process to register";
-  if (wanted !== undefined) return `Waiting for ${wanted} processes to register`;
+function describeWait(expectedCount: number | undefined): string {
+  if (expectedCount === 1) return "Waiting for 1 process to register";
+  if (expectedCount !== undefined) return `Waiting for ${expectedCount} processes to register`;
   return `Waiting for processes to register: the run starts ${
     SETTLE_MS / 1000
   } s after the last one, ` +

@@ -8,14 +8,14 @@ import type { RunProgress } from "../host/comparison.ts";
  */
 const STALL_MS = 1000;
 
-const MAX_NAMED = 5;
+const MAX_NAMED_PROCESSES = 5;
 
 export class ProgressLine {
   readonly #order: string;
-  readonly #multicasts: number;
-  readonly #deliveries: number;
+  readonly #totalMulticasts: number;
+  readonly #totalDeliveries: number;
   readonly #now: () => number;
-  #delivered = -1;
+  #lastDeliveredCount = -1;
   #lastProgressAt: number;
 
   /**
@@ -29,24 +29,27 @@ export class ProgressLine {
     now: () => number = () => performance.now(),
   ) {
     this.#order = order;
-    this.#multicasts = messages;
-    this.#deliveries = processes * messages;
+    this.#totalMulticasts = messages;
+    this.#totalDeliveries = processes * messages;
     this.#now = now;
     this.#lastProgressAt = now();
   }
 
-  /** Returns the line for the current state. */
   describe({ multicast, delivered, awaited, slowest }: Omit<RunProgress, "processes">): string {
-    if (delivered !== this.#delivered) {
-      this.#delivered = delivered;
+    if (delivered !== this.#lastDeliveredCount) {
+      this.#lastDeliveredCount = delivered;
       this.#lastProgressAt = this.#now();
     }
-    const line = `${this.#order}: ${multicast} of ${this.#multicasts} multicast, ${delivered} of ` +
-      `${this.#deliveries} delivered`;
+    const line =
+      `${this.#order}: ${multicast} of ${this.#totalMulticasts} multicast, ${delivered} of ` +
+      `${this.#totalDeliveries} delivered`;
     if (this.#now() - this.#lastProgressAt < STALL_MS || awaited.size === 0) {
       return slowest === null ? line : `${line}, slowest: process ${slowest}`;
     }
-    const most = [...awaited].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, MAX_NAMED);
-    return `${line}, waiting for process ${most.map(([process]) => process).join(", ")}`;
+    const mostAwaited = [...awaited].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(
+      0,
+      MAX_NAMED_PROCESSES,
+    );
+    return `${line}, waiting for process ${mostAwaited.map(([process]) => process).join(", ")}`;
   }
 }

@@ -45,7 +45,7 @@ import { RunEventPrinter } from "./run_event_printer.ts";
 import { describeProblem, type OutputPaths, roundPaths, SavedRuns } from "./saved_runs.ts";
 
 /** The failure reason of an experiment that the user stopped before it had results. */
-const INTERRUPTED = "it was interrupted";
+const INTERRUPTED_REASON = "it was interrupted";
 
 /** Runs the processes of the group, checks the results, and returns the exit code. */
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {
@@ -62,10 +62,10 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
   serve(terminal, authenticator, COMPARE_METRICS, () => server.stats);
   try {
     if (options.messages === undefined) return signals.exitCode(await server.runInteractively());
-    const code = signals.exitCode(await server.runOnce(options.messages, { isLast: true }));
-    // A signal after the end only closes the page.
+    const exitCode = signals.exitCode(await server.runOnce(options.messages, { isLast: true }));
+    // After the run has ended, a signal only closes the page and doesn't affect the exit code.
     await live?.keepServing(signals.stop);
-    return code;
+    return exitCode;
   } catch (error) {
     live?.failure((error as Error).message);
     throw error;
@@ -80,12 +80,11 @@ async function openLivePage(
   authenticator: Authenticator,
   terminal: Terminal,
 ): Promise<LivePage> {
-  const { LivePage: LiveShow } = await import("./live_page.ts");
-  return await LiveShow.open(options, authenticator, terminal);
+  const { LivePage: LivePageClass } = await import("./live_page.ts");
+  return await LivePageClass.open(options, authenticator, terminal);
 }
 
-/** The outcome label for a run's exit code. */
-const OUTCOMES: Readonly<Record<number, keyof CompareStats["runs"]>> = {
+const OUTCOME_BY_EXIT_CODE: Readonly<Record<number, keyof CompareStats["runs"]>> = {
   [EXIT_SUCCESS]: "kept",
   [EXIT_VIOLATED]: "violated",
 };
@@ -97,11 +96,11 @@ class ComparisonServer {
   readonly #stop: AbortSignal;
   readonly #live: LivePage | null;
   readonly #peerWaiter: PeerWaiter;
-  #registered = 0;
+  #registeredCount = 0;
   #isRunning = false;
-  readonly #runs = { kept: 0, violated: 0, failed: 0 };
+  readonly #runsByOutcome = { kept: 0, violated: 0, failed: 0 };
   /** The number of rounds with results. A round without results doesn't use up a number. */
-  #rounds = 0;
+  #roundCount = 0;
 
   constructor(
     options: CompareRunOptions,
@@ -121,14 +120,18 @@ class ComparisonServer {
       terminal,
       stop,
       (members) => {
-        this.#registered = members.length;
+        this.#registeredCount = members.length;
         live?.members(members);
       },
     );
   }
 
   get stats(): CompareStats {
-    return { registered: this.#registered, isRunning: this.#isRunning, runs: this.#runs };
+    return {
+      registered: this.#registeredCount,
+      isRunning: this.#isRunning,
+      runs: this.#runsByOutcome,
+    };
   }
 
   /**
@@ -136,7 +139,7 @@ class ComparisonServer {
    * peers; the end of input leaves them running.
    */
   async runInteractively(): Promise<number> {
-    let code = 0;
+    let exitCode = 0;
     while (!this.#stop.aborted) {
       const answer = await this.#terminal.ask("Messages per peer (0 to quit):", this.#stop);
       if (answer === null) break;
@@ -152,14 +155,14 @@ class ComparisonServer {
         break;
       }
       try {
-        code = Math.max(code, await this.runOnce(messages, { isLast: false }));
+        exitCode = Math.max(exitCode, await this.runOnce(messages, { isLast: false }));
       } catch (error) { // The manager may be back for the next round.
         this.#terminal.error((error as Error).message);
         this.#live?.failure((error as Error).message);
-        code = Math.max(code, EXIT_FAILURE);
+        exitCode = Math.max(exitCode, EXIT_FAILURE);
       }
     }
-    return code;
+    return exitCode;
   }
 
   /** Waits for the processes and runs each order. `isLast` means that no other runs follow. */
@@ -175,15 +178,15 @@ class ComparisonServer {
     const members = await this.#peerWaiter.wait();
     if (members === null) {
       const isInterrupted = this.#stop.aborted;
-      this.#live?.failure(isInterrupted ? INTERRUPTED : "too few processes registered");
+      this.#live?.failure(isInterrupted ? INTERRUPTED_REASON : "too few processes registered");
       return EXIT_FAILURE;
     }
     const { names, seed = crypto.getRandomValues(new Uint32Array(1))[0]! } = this.#options;
-    const paths = await roundPaths(this.#options, this.#rounds + 1);
-    const wanted = this.#peerWaiter.wanted ?? members.length;
+    const paths = await roundPaths(this.#options, this.#roundCount + 1);
+    const expectedCount = this.#peerWaiter.wanted ?? members.length;
     const comparison = await Comparison.connect(
       members,
-      wanted,
+      expectedCount,
       this.#stop,
       names,
       this.#authenticator,
@@ -191,9 +194,9 @@ class ComparisonServer {
     await this.#checkFaultPlan(comparison);
     this.#announce(comparison.size, messages, seed);
     await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
-    const saved = this.#savedRuns(comparison, messages, seed, paths);
-    const events: RunEvent[] = [];
-    let code = 0;
+    const savedRuns = this.#createSavedRuns(comparison, messages, seed, paths);
+    const summaries: RunEvent[] = [];
+    let exitCode = 0;
     let interruption: string | null = null;
     try {
       for (const order of this.#options.order) {
@@ -202,50 +205,50 @@ class ComparisonServer {
           interruption ??= `Interrupted before the run with ${order}`;
           break;
         }
-        const compared = await this.#run(comparison, order, messages, seed);
-        const { judgement, event } = this.#check(compared, order, messages);
-        this.#warnIfOutdated(compared, order, comparison);
-        const isCutShort = this.#stop.aborted && compared.run.incomplete.size > 0;
+        const comparedRun = await this.#run(comparison, order, messages, seed);
+        const { judgement, event } = this.#check(comparedRun, order, messages);
+        this.#warnIfOutdated(comparedRun, order, comparison);
+        const isCutShort = this.#stop.aborted && comparedRun.run.incomplete.size > 0;
         if (isCutShort) interruption = "Interrupted: the last run was cut short";
         try {
-          await saved.add({ order, compared, judgement, event, isCutShort });
+          await savedRuns.add({ order, compared: comparedRun, judgement, event, isCutShort });
         } catch (error) { // Report the results even if the logs can't be saved.
           this.#terminal.error(`${order}: ${(error as Error).message}`);
-          code = EXIT_FAILURE;
+          exitCode = EXIT_FAILURE;
         }
-        events.push(event);
-        const problems = compared.problems.map(describeProblem);
+        summaries.push(event);
+        const problems = comparedRun.problems.map(describeProblem);
         this.#live?.verdict(event, [...isCutShort ? [CUT_SHORT] : [], ...problems]);
-        const outcome = runExitCode(order, compared, judgement);
-        this.#runs[OUTCOMES[outcome] ?? "failed"]++;
-        code = Math.max(code, outcome);
+        const outcome = runExitCode(order, comparedRun, judgement);
+        this.#runsByOutcome[OUTCOME_BY_EXIT_CODE[outcome] ?? "failed"]++;
+        exitCode = Math.max(exitCode, outcome);
       }
     } finally {
       await comparison.close();
     }
-    if (messages === 0 || events.some((event) => event.messages !== 0)) this.#rounds++;
-    await this.#printResults(events, saved, isLast, interruption);
+    if (messages === 0 || summaries.some((event) => event.messages !== 0)) this.#roundCount++;
+    await this.#printResults(summaries, savedRuns, isLast, interruption);
     if (paths.out !== this.#options.out) this.#terminal.print(`Logs: ${paths.out}`);
-    return code;
+    return exitCode;
   }
 
   /** Prints the results of all orders, and writes the report. */
   async #printResults(
-    events: readonly RunEvent[],
-    saved: SavedRuns,
+    summaries: readonly RunEvent[],
+    savedRuns: SavedRuns,
     isLast: boolean,
     interruption: string | null,
   ): Promise<void> {
-    if (events.length === 0) {
+    if (summaries.length === 0) {
       if (interruption !== null) this.#terminal.print(interruption);
-      this.#live?.failure(INTERRUPTED);
+      this.#live?.failure(INTERRUPTED_REASON);
       return;
     }
-    this.#terminal.result(formatRuns(events, this.#terminal, this.#terminal.tableWidth));
+    this.#terminal.result(formatRuns(summaries, this.#terminal, this.#terminal.tableWidth));
     if (interruption !== null) this.#terminal.print(interruption);
-    else for (const sentence of summarizeRuns(events)) this.#terminal.print(sentence);
-    this.#live?.report(saved.data(), isLast);
-    await saved.finish(this.#terminal);
+    else for (const sentence of summarizeRuns(summaries)) this.#terminal.print(sentence);
+    this.#live?.report(savedRuns.data(), isLast);
+    await savedRuns.finish(this.#terminal);
   }
 
   /** @throws {UsageError} if the processes can't carry out the fault plan. */
@@ -254,16 +257,16 @@ class ComparisonServer {
     if (option === null) return;
     try {
       checkPlanFits(this.#options, comparison.size);
-      const outdated = findOutdated(comparison.members);
-      if (outdated === null) return;
-      throw new UsageError(`${option}: ${describeOutdated(outdated)}`);
+      const outdatedName = findOutdated(comparison.members);
+      if (outdatedName === null) return;
+      throw new UsageError(`${option}: ${describeOutdated(outdatedName)}`);
     } catch (error) {
       await comparison.close();
       throw error;
     }
   }
 
-  #savedRuns(
+  #createSavedRuns(
     comparison: Comparison,
     messages: number,
     seed: number,
@@ -381,24 +384,24 @@ class ComparisonServer {
 
   /** Warns if a run failed because an outdated peer doesn't support view changes. */
   #warnIfOutdated({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
-    const outdated = findOutdated(members);
-    if (outdated === null || order === "none" || this.#options.log === "none") return;
+    const outdatedName = findOutdated(members);
+    if (outdatedName === null || order === "none" || this.#options.log === "none") return;
     if (problems.some(({ culprit }) => culprit)) {
-      this.#terminal.warn(`${order}: ${describeOutdated(outdated)}`);
+      this.#terminal.warn(`${order}: ${describeOutdated(outdatedName)}`);
     }
   }
 
   /** Checks a run and prints the results. */
   #check(
-    compared: ComparedRun,
+    comparedRun: ComparedRun,
     order: Order,
     messages: number,
   ): { judgement: RunResult; event: RunEvent } {
-    const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = compared;
-    const { clockJumpMs, overflowed, paths, busyRates } = compared;
+    const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = comparedRun;
+    const { clockJumpMs, overflowed, paths, busyRates } = comparedRun;
     const senders = this.#countSenders(run.processes);
     const sendersField = senders === run.processes ? {} : { senders };
-    const judgement = withCorruption(checkCompared(order, compared), corrupted);
+    const judgement = withCorruption(checkCompared(order, comparedRun), corrupted);
     const event = runEvent({
       order,
       peers: run.processes,
@@ -449,8 +452,8 @@ class ComparisonServer {
 }
 
 /** Explains why a group with an outdated peer can't survive a failure. */
-function describeOutdated(outdated: string): string {
-  return `${outdated} runs an older version of mpcomm, whose groups need all their members`;
+function describeOutdated(outdatedName: string): string {
+  return `${outdatedName} runs an older version of mpcomm, whose groups need all their members`;
 }
 
 /** Checks a run by its digests if it has them, and otherwise by its journals. */

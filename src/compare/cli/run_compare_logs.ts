@@ -27,57 +27,57 @@ export async function runCompareLogs(
 ): Promise<number> {
   const { report, check } = options;
   if (report !== undefined) await checkOutputFile(report);
-  const read = await readAll(options);
+  const allRuns = await readLoggedRuns(options);
   if (report !== undefined) {
-    await protectLogs(report, "--report", read.map(({ directory }) => directory));
+    await protectLogs(report, "--report", allRuns.map(({ directory }) => directory));
   }
-  const runs = filterKnownOrders(read, options.logs, terminal);
-  const checked: CheckedLog[] = [];
-  let code = 0;
-  for (const logged of runs) {
-    reportSkipped(logged, terminal);
-    const log = checkLoggedRun(logged, check);
-    checked.push(log);
+  const runs = filterKnownOrders(allRuns, options.logs, terminal);
+  const checkedLogs: CheckedLog[] = [];
+  let exitCode = 0;
+  for (const loggedRun of runs) {
+    reportSkipped(loggedRun, terminal);
+    const log = checkLoggedRun(loggedRun, check);
+    checkedLogs.push(log);
     const { judgement, event } = log;
     terminal.event({ ...event });
     const title = runTitle(event);
-    if (reportUncheckable(logged, title, terminal)) code = Math.max(code, EXIT_FAILURE);
+    if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {
-      explainVerdicts(logged.order, judgement, terminal, { title, demanded: check });
-      code = Math.max(code, runExitCode(check ?? promised(logged.order), judgement));
+      explainVerdicts(loggedRun.order, judgement, terminal, { title, demanded: check });
+      exitCode = Math.max(exitCode, runExitCode(check ?? promised(loggedRun.order), judgement));
     }
   }
-  if (code === EXIT_FAILURE && check === undefined && checked.some(hasOnlyDeliveries)) {
+  if (exitCode === EXIT_FAILURE && check === undefined && checkedLogs.some(hasOnlyDeliveries)) {
     terminal.print(
       "These logs have only deliveries. Use --check agreement,fifo,total to check what they show.",
     );
   }
-  terminal.result(formatRuns(checked.map(({ event }) => event), terminal, terminal.tableWidth));
+  terminal.result(formatRuns(checkedLogs.map(({ event }) => event), terminal, terminal.tableWidth));
   if (report !== undefined) {
     const { loggedReport } = await import("./logged_report.ts");
     const { logs, order } = options;
     const source = { dir: logs, order: order?.[0], out: report };
-    const data = await loggedReport(checked, terminal, source, () => {
-      code = Math.max(code, EXIT_FAILURE);
+    const data = await loggedReport(checkedLogs, terminal, source, () => {
+      exitCode = Math.max(exitCode, EXIT_FAILURE);
     });
     await writeReport(report, data, terminal);
   }
-  return code;
+  return exitCode;
 }
 
-function hasOnlyDeliveries({ logged, event }: CheckedLog): boolean {
-  return logged.uncheckable === null && event.rounds > 0 && event.messagesPerPeer === 0;
+function hasOnlyDeliveries({ logged: loggedRun, event }: CheckedLog): boolean {
+  return loggedRun.uncheckable === null && event.rounds > 0 && event.messagesPerPeer === 0;
 }
 
-function runExitCode(demanded: readonly Property[], judgement: RunResult): number {
-  if (firstBroken(demanded, judgement) !== null) return EXIT_VIOLATED;
-  const isInconclusive = demanded.some((property) =>
+function runExitCode(requiredProperties: readonly Property[], judgement: RunResult): number {
+  if (firstBroken(requiredProperties, judgement) !== null) return EXIT_VIOLATED;
+  const isInconclusive = requiredProperties.some((property) =>
     judgement.verdicts[property].outcome === "inconclusive"
   );
   return isInconclusive ? EXIT_FAILURE : 0;
 }
 
-async function readAll({ logs, order }: CompareLogsOptions): Promise<LoggedRun[]> {
+async function readLoggedRuns({ logs, order }: CompareLogsOptions): Promise<LoggedRun[]> {
   try {
     return await readRuns(logs, order?.[0]);
   } catch (error) {

@@ -6,7 +6,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { formatDuration } from "../../os/parse_quantity.ts";
 import type { GroupRunEvent, ViewChangeEvent } from "../host/run_events.ts";
 
-const MS_PER_S = 1000;
+const MS_PER_SECOND = 1000;
 
 type DepartureReason = ViewChangeEvent["left"][number]["why"];
 
@@ -34,39 +34,39 @@ export class RunEventPrinter {
   /** Prints an event that happened `atMs` after the group formed. */
   print(event: GroupRunEvent, atMs: Millis): void {
     if (event.type === "restart") this.#names[event.process] = this.#names[event.formerly]!;
-    const { type, ...facts } = event;
+    const { type, ...fields } = event;
     const name = "process" in event ? { name: this.#names[event.process] } : {};
     this.#terminal.event({
       event: type,
       order: this.#order,
       atMs: Math.round(atMs),
-      ...facts,
+      ...fields,
       ...name,
     });
     const sentence = this.#describe(event);
     if (sentence === null) return;
-    this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_S).toFixed(1)} s: ${sentence}`);
+    this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_SECOND).toFixed(1)} s: ${sentence}`);
   }
 
   /** Returns a sentence for the event, or null if another event covers it. */
   #describe(event: GroupRunEvent): string | null {
     switch (event.type) {
       case "crash":
-        return `${this.#name(event.process)} is killed`;
+        return `${this.#formatProcess(event.process)} is killed`;
       case "gone":
-        return `${this.#name(event.process)} ${event.reason}`;
+        return `${this.#formatProcess(event.process)} ${event.reason}`;
       case "restart":
-        return `${this.#name(event.formerly)} is restarted, as process ${event.process}`;
+        return `${this.#formatProcess(event.formerly)} is restarted, as process ${event.process}`;
       case "awaited":
         return `waiting for process ${event.process} to be restarted, with --name ` +
           `${this.#names[event.process]}`;
       case "outdated":
         return `${
-          this.#name(event.process)
+          this.#formatProcess(event.process)
         } was restarted with an older version of mpcomm, which ` +
           "can't join a run";
       case "stop":
-        return `${this.#name(event.process)} is paused for ${formatDuration(event.ms)}`;
+        return `${this.#formatProcess(event.process)} is paused for ${formatDuration(event.ms)}`;
       case "cut": {
         const parts = event.parts.map((part) => part.join(", ")).join(" | ");
         return `the network is cut for ${formatDuration(event.ms)}: ${parts}`;
@@ -74,10 +74,12 @@ export class RunEventPrinter {
       case "halted": {
         if (event.processes.length === 0) return null; // The next view reports the recovery.
         const verb = event.processes.length === 1 ? "is" : "are";
-        // If some of them suspect each other, no single process is the cause.
+        // If the blocked processes suspect each other, the cause is a partition.
         const isPartitioned = event.without.some((process) => event.processes.includes(process));
-        return `${this.#list(event.processes)} ${verb} blocked: too few ` +
-          (isPartitioned ? "reach each other" : `are left without ${this.#list(event.without)}`);
+        return `${this.#formatProcesses(event.processes)} ${verb} blocked: too few ` +
+          (isPartitioned
+            ? "reach each other"
+            : `are left without ${this.#formatProcesses(event.without)}`);
       }
       case "lost":
         return `${event.processes.length === 0 ? "nobody is" : "too few are"} left: the run ends`;
@@ -88,26 +90,28 @@ export class RunEventPrinter {
 
   #describeView({ number, left, joined, pauseMs }: ViewChangeEvent): string {
     const changes = (Object.keys(DEPARTURE_REASONS) as DepartureReason[]).flatMap((why) => {
-      const processes = left.filter((each) => each.why === why).map(({ process }) => process);
+      const processes = left.filter((departure) => departure.why === why).map(({ process }) =>
+        process
+      );
       if (processes.length === 0) return [];
       return [
-        `without ${this.#list(processes)}, which ${
+        `without ${this.#formatProcesses(processes)}, which ${
           DEPARTURE_REASONS[why][processes.length === 1 ? 0 : 1]
         }`,
       ];
     });
-    if (joined.length > 0) changes.push(`with ${this.#list(joined)}`);
+    if (joined.length > 0) changes.push(`with ${this.#formatProcesses(joined)}`);
     if (changes.length === 0) changes.push("with the same members");
     const pause = pauseMs === null ? "" : `; the change took ${Math.round(pauseMs)} ms`;
     return `view ${number}: the group continues ${changes.join(", and ")}${pause}`;
   }
 
-  #name(process: ProcessId): string {
+  #formatProcess(process: ProcessId): string {
     return `process ${process} (${this.#names[process] ?? "?"})`;
   }
 
-  #list(processes: readonly ProcessId[]): string {
-    if (processes.length === 1) return this.#name(processes[0]!);
+  #formatProcesses(processes: readonly ProcessId[]): string {
+    if (processes.length === 1) return this.#formatProcess(processes[0]!);
     return `processes ${nameList(processes.map(String))}`;
   }
 }

@@ -37,7 +37,7 @@ export interface OutputPaths {
 export interface SavedRunsOptions extends OutputPaths {
   readonly experiment: Experiment;
   readonly manager: Address;
-  /** Whether to build a report even without a path for it. */
+  /** Whether the live page needs a report, even if no report file is written. */
   readonly isShown?: boolean;
 }
 
@@ -68,10 +68,10 @@ export async function roundPaths(
   };
 }
 
-async function roundReportPath(first: string, round: number): Promise<string> {
-  const info = await Deno.stat(first).catch(() => null);
-  if (info !== null && !info.isFile) return first; // All reports go to the same pipe or device.
-  const file = first.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
+async function roundReportPath(firstPath: string, round: number): Promise<string> {
+  const info = await Deno.stat(firstPath).catch(() => null);
+  if (info !== null && !info.isFile) return firstPath; // All reports go to the same pipe or device.
+  const file = firstPath.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
   await checkOutputFile(file);
   return file;
 }
@@ -79,7 +79,7 @@ async function roundReportPath(first: string, round: number): Promise<string> {
 export class SavedRuns {
   readonly #options: SavedRunsOptions;
   readonly #date = formatDate(new Date());
-  readonly #orders: OrderReport[] = [];
+  readonly #runReports: OrderReport[] = [];
   #linksOrigin: string | null = null;
 
   constructor(options: SavedRunsOptions) {
@@ -87,16 +87,16 @@ export class SavedRuns {
   }
 
   /** Writes the logs of a run if requested, and builds its section of the report. */
-  async add(checked: CheckedRun): Promise<void> {
-    const { order, compared, isCutShort = false } = checked;
+  async add(checkedRun: CheckedRun): Promise<void> {
+    const { order, compared, isCutShort = false } = checkedRun;
     const { out, report, isShown = false } = this.#options;
     const { run, latencyOf, trace } = compared;
     const problems = [...isCutShort ? [CUT_SHORT] : [], ...describeCulprits(compared)];
-    if (report !== undefined || isShown) await this.#addToReport(checked, problems);
+    if (report !== undefined || isShown) await this.#addToReport(checkedRun, problems);
     if (out === undefined) return;
     const { processes, incomplete, cut, returns } = run;
     const facts = { processes, incomplete, cut, returns, latencyOf };
-    const metadata = { order, ...this.#settings(), ...this.#notes(compared), problems };
+    const metadata = { order, ...this.#buildSettings(), ...this.#buildNotes(compared), problems };
     await writeLogs(out, order, run.journals.values(), { ...facts, metadata }, trace);
   }
 
@@ -107,7 +107,7 @@ export class SavedRuns {
     const { run, names, latencyOf, regions, delays, trace } = compared;
     const links = reportedLinks(run, latencyOf, delays);
     this.#linksOrigin ??= links.origin;
-    this.#orders.push(
+    this.#runReports.push(
       await reportRun({
         event,
         judgement,
@@ -123,8 +123,12 @@ export class SavedRuns {
 
   /** Returns the report on the runs so far. */
   data(): ReportData {
-    const made = { version: BUILD, command: this.#command(), facts: this.#facts() };
-    return multicastReport(this.#orders, made, this.#linksOrigin);
+    const provenance = {
+      version: BUILD,
+      command: this.#formatCommand(),
+      facts: this.#buildFacts(),
+    };
+    return multicastReport(this.#runReports, provenance, this.#linksOrigin);
   }
 
   /**
@@ -138,12 +142,12 @@ export class SavedRuns {
   }
 
   /** Returns the run's options for its metadata. */
-  #settings(): Record<string, unknown> {
+  #buildSettings(): Record<string, unknown> {
     const { outstanding, seed } = this.#options.experiment;
     return { outstanding, seed };
   }
 
-  #notes(compared: ComparedRun): Partial<RunNotes> {
+  #buildNotes(compared: ComparedRun): Partial<RunNotes> {
     const { run, names, regions, delays, traffic, clockJumpMs, overflowed, corrupted, ended } =
       compared;
     const { paths, busyRates } = compared;
@@ -164,12 +168,12 @@ export class SavedRuns {
       ...(corrupted.size === 0 ? {} : { corrupted: [...corrupted] }),
       ...(ended.size === 0 ? {} : { ended: [...ended] }),
       version: BUILD,
-      command: this.#command(),
-      facts: this.#facts(),
+      command: this.#formatCommand(),
+      facts: this.#buildFacts(),
     };
   }
 
-  #command(): string {
+  #formatCommand(): string {
     const { experiment, manager, report } = this.#options;
     return readLabProvenance()?.command ?? commandLine([
       "mpcomm",
@@ -181,7 +185,7 @@ export class SavedRuns {
     ]);
   }
 
-  #facts(): RunNotes["facts"] {
+  #buildFacts(): RunNotes["facts"] {
     return [
       ...experimentFacts(this.#options.experiment),
       ...readLabProvenance()?.facts ?? [],

@@ -47,60 +47,66 @@ export interface ComparedRun {
 }
 
 /** Combines the results of a run. A crashed process contributes what it had reported. */
-export function collectRun(group: GroupRun, log: boolean): ComparedRun {
+export function collectRun(group: GroupRun, hasLogs: boolean): ComparedRun {
   const { links, returns, faults } = group;
   const members = links.map(({ contact }) => contact.member);
-  const ends = links.flatMap(({ process, end }) => end === null ? [] : [{ process, ...end }]);
-  const sum = (of: (end: End) => number) => sumBy(ends, of);
+  const finalReports = links.flatMap(({ process, end }) =>
+    end === null ? [] : [{ process, ...end }]
+  );
+  const sum = (getCount: (end: End) => number) => sumBy(finalReports, getCount);
   // A process that never took part has no clock to compare.
   const machines = new Set(links.flatMap(({ machine }) => machine === "" ? [] : [machine]));
-  // A process that crashes as planned has handed over its whole journal first.
-  const cut = links.filter(({ end, hasJournal, isCrashPlanned }) =>
-    log && end === null && hasJournal && !isCrashPlanned
+  // Finds the truncated journals. A process that crashes as planned sends its whole journal first.
+  const truncatedLinks = links.filter(({ end, hasJournal, isCrashPlanned }) =>
+    hasLogs && end === null && hasJournal && !isCrashPlanned
   );
-  const replaced = new Set(returns.values());
+  const replacedProcesses = new Set(returns.values());
   return {
     run: {
       processes: links.length,
       journals: new Map(
-        links.filter(({ hasJournal }) => log && hasJournal)
+        links.filter(({ hasJournal }) => hasLogs && hasJournal)
           .map(({ process, journal }) => [process, journal]),
       ),
       incomplete: new Set(
         links.filter(({ end }) => !end?.complete).map(({ process }) => process),
       ),
-      ...(cut.length === 0 ? {} : { cut: new Set(cut.map(({ process }) => process)) }),
+      ...(truncatedLinks.length === 0
+        ? {}
+        : { cut: new Set(truncatedLinks.map(({ process }) => process)) }),
       ...(returns.size === 0 ? {} : { returns }),
     },
     names: members.map(({ name }) => name),
-    digests: log ? null : new Map(
-      ends.flatMap(({ process, digest }) => digest === null ? [] : [[process, digest] as const]),
+    digests: hasLogs ? null : new Map(
+      finalReports.flatMap(({ process, digest }) =>
+        digest === null ? [] : [[process, digest] as const]
+      ),
     ),
     latencyOf: machines.size <= 1 ? "last-delivery" : "own-delivery",
     regions: links.map((link, process) => link.region ?? members[process]!.region),
-    delays: emulatedDelays(links),
-    traffic: ends.length === 0
+    delays: buildDelayMatrix(links),
+    traffic: finalReports.length === 0
       ? null
       : { datagrams: sum((end) => end.datagrams), bytes: sum((end) => end.bytes) },
     malformed: sum((end) => end.malformed),
-    clockJumpMs: Math.max(0, ...ends.map((end) => end.clockJumpMs ?? 0)),
+    clockJumpMs: Math.max(0, ...finalReports.map((end) => end.clockJumpMs ?? 0)),
     overflowed: sum(({ dropped = 0 }) => dropped),
-    paths: combinePaths(ends, links.length),
+    paths: combinePaths(finalReports, links.length),
     busyRates: links.map(({ end }) => end?.busyRate ?? null),
     corrupted: new Map(
-      ends.filter(({ corrupted }) => corrupted > 0)
+      finalReports.filter(({ corrupted }) => corrupted > 0)
         .map(({ process, corrupted }) => [process, corrupted]),
     ),
     retransmitted: sum((end) => end.retransmitted),
     ended: crashedIn(faults.all),
     trace: faultTrace(faults.all),
-    problems: links.filter(({ process }) => !replaced.has(process))
+    problems: links.filter(({ process }) => !replacedProcesses.has(process))
       .flatMap((link) => link.problem(members, group.isExcluded(link)) ?? []),
   };
 }
 
 /** Returns the delay matrix of the emulated links, or null if no process emulates any. */
-function emulatedDelays(links: readonly PeerLink[]): LinkDelays | null {
+function buildDelayMatrix(links: readonly PeerLink[]): LinkDelays | null {
   if (links.every(({ delaysMs }) => delaysMs === null)) return null;
   return links.map(({ delaysMs }) => links.map((_, to) => delaysMs?.[to] ?? null));
 }

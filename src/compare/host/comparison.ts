@@ -17,14 +17,14 @@ import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 export type { ComparedRun, RunProgress, RunSpec };
 
 /** The interval for polling the manager for restarted processes. */
-const POLL_MS: Millis = 150;
+const POLL_INTERVAL_MS: Millis = 150;
 
 /** The processes of a group, with a control connection to each. */
 export class Comparison {
   #contacts: readonly Contact[];
   readonly #authenticator: Authenticator | undefined;
   /** The names of the processes that crashed as planned, and are expected back for the next run. */
-  #expected: ReadonlySet<string> = new Set();
+  #awaitedNames: ReadonlySet<string> = new Set();
 
   private constructor(contacts: readonly Contact[], authenticator: Authenticator | undefined) {
     this.#contacts = contacts;
@@ -32,20 +32,20 @@ export class Comparison {
   }
 
   /**
-   * Connects to at most `wanted` members, preferring reachable ones and then earlier registrations.
-   * They are numbered in the order of `names`, or else by name, so that a name gets the same number
-   * in each run. An unreachable member is reported as a problem of each run.
+   * Connects to at most `maxCount` members, preferring reachable ones and then earlier
+   * registrations. They are numbered in the order of `names`, or else by name, so that a name gets
+   * the same number in each run. An unreachable member is reported as a problem of each run.
    *
-   * @throws {RangeError} if that exceeds the maximum group size.
+   * @throws {RangeError} if the group would exceed the maximum size.
    */
   static async connect(
     members: readonly Member[],
-    wanted: number,
+    maxCount: number,
     signal: AbortSignal,
     names: readonly string[] = [],
     authenticator?: Authenticator,
   ): Promise<Comparison> {
-    if (Math.min(members.length, wanted) > MAX_GROUP_SIZE) {
+    if (Math.min(members.length, maxCount) > MAX_GROUP_SIZE) {
       throw new RangeError(
         `${members.length} processes are registered, and a group has at most ${MAX_GROUP_SIZE}`,
       );
@@ -53,13 +53,15 @@ export class Comparison {
     const contacts = await Promise.all(
       members.map((member) => contact(member, signal, authenticator)),
     );
-    const reachable = contacts.filter(({ connection }) => connection !== null);
-    const others = contacts.filter(({ connection }) => connection === null);
-    const chosen = [...reachable, ...others].slice(0, wanted);
-    for (const { connection } of reachable.slice(wanted)) connection!.close();
+    const reachableContacts = contacts.filter(({ connection }) => connection !== null);
+    const unreachableContacts = contacts.filter(({ connection }) => connection === null);
+    const chosenContacts = [...reachableContacts, ...unreachableContacts].slice(0, maxCount);
+    for (const { connection } of reachableContacts.slice(maxCount)) connection!.close();
     const rank = ({ member }: Contact) => names.indexOf(member.name);
-    chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
-    return new Comparison(chosen, authenticator);
+    chosenContacts.sort((a, b) =>
+      rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name)
+    );
+    return new Comparison(chosenContacts, authenticator);
   }
 
   get size(): number {
@@ -72,16 +74,16 @@ export class Comparison {
   }
 
   /** Runs one order and collects the results. */
-  async run(spec: RunSpec, follow: RunObserver): Promise<ComparedRun> {
-    await this.#reconnect(spec.timeoutMs, follow);
+  async run(spec: RunSpec, observer: RunObserver): Promise<ComparedRun> {
+    await this.#reconnect(spec.timeoutMs, observer);
     const run = new GroupRun(this.#contacts, spec, {
-      ...follow,
+      ...observer,
       authenticator: this.#authenticator,
     });
     await run.run();
     this.#contacts = run.contacts;
-    const crashed = run.links.filter(({ isCrashPlanned }) => isCrashPlanned);
-    this.#expected = new Set(crashed.map((link) => link.contact.member.name));
+    const crashedLinks = run.links.filter(({ isCrashPlanned }) => isCrashPlanned);
+    this.#awaitedNames = new Set(crashedLinks.map((link) => link.contact.member.name));
     return collectRun(run, spec.log);
   }
 
@@ -90,20 +92,20 @@ export class Comparison {
    * crashed as planned.
    */
   async #reconnect(timeoutMs: Millis, { registered, signal }: RunObserver): Promise<void> {
-    const end = performance.now() + timeoutMs;
+    const deadline = performance.now() + timeoutMs;
     while (registered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
       const members = await registered().catch(() => []);
-      this.#contacts = await Promise.all(this.#contacts.map(async (old) => {
-        const member = members.find(({ name }) => name === old.member.name);
-        if (!isDisconnected(old) || member === undefined) return old;
-        const found = await contact(member, signal, this.#authenticator);
-        return found.connection === null ? old : found;
+      this.#contacts = await Promise.all(this.#contacts.map(async (oldContact) => {
+        const member = members.find(({ name }) => name === oldContact.member.name);
+        if (!isDisconnected(oldContact) || member === undefined) return oldContact;
+        const newContact = await contact(member, signal, this.#authenticator);
+        return newContact.connection === null ? oldContact : newContact;
       }));
-      const isExpected = this.#contacts.some((each) =>
-        isDisconnected(each) && this.#expected.has(each.member.name)
+      const isAwaitingRestart = this.#contacts.some((candidate) =>
+        isDisconnected(candidate) && this.#awaitedNames.has(candidate.member.name)
       );
-      if (!isExpected || performance.now() >= end) return;
-      await pause(POLL_MS, signal);
+      if (!isAwaitingRestart || performance.now() >= deadline) return;
+      await pause(POLL_INTERVAL_MS, signal);
     }
   }
 

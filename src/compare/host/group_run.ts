@@ -37,17 +37,18 @@ const NO_QUORUM_GRACE_MS: Millis = 10_000;
 const HEARTBEAT_MS: Millis = MAX_SILENCE_MS / 5;
 
 /** The interval for polling the manager for restarted processes. */
-const POLL_MS: Millis = 150;
+const POLL_INTERVAL_MS: Millis = 150;
 
 /** A planned restart is reported as overdue after this time, which allows for a slow machine. */
 const RESTART_OVERDUE_MS: Millis = 3000;
 
 /** Processes that lose their quorum within this interval are reported together. */
-const BATCH_MS: Millis = 400;
+const NO_QUORUM_BATCH_MS: Millis = 400;
 
 /**
  * Returns whether a run of these members uses view changes. The order `none` has nothing to agree
- * on, and a digest can't be transferred to a joiner.
+ * on, and a digest can't be transferred to a joiner. `lasting` is the wire name for "supports view
+ * changes".
  */
 export function hasViewChanges(
   members: readonly Member[],
@@ -58,9 +59,9 @@ export function hasViewChanges(
 
 /** Returns the name of a member (or the manager) that is too old for view changes, or null. */
 export function findOutdated(members: readonly Member[]): string | null {
-  const old = members.find(({ lasting }) => lasting !== true);
-  if (old === undefined) return null;
-  return old.lasting === false ? old.name : "the manager";
+  const outdatedMember = members.find(({ lasting }) => lasting !== true);
+  if (outdatedMember === undefined) return null;
+  return outdatedMember.lasting === false ? outdatedMember.name : "the manager";
 }
 
 /** The interval for recomputing the slowest process. */
@@ -72,7 +73,7 @@ interface Slot {
   link: PeerLink;
   /** The number of messages that the occupant multicasts. */
   messages: number;
-  /** Whether the slot is open to a replacement, and whether that was planned. */
+  /** Non-null if the occupant is dead and may be replaced; says whether that was planned. */
   open: "planned" | "unplanned" | null;
   /** When to report that the planned replacement is overdue. */
   overdueAt: Millis;
@@ -82,27 +83,28 @@ export class GroupRun {
   readonly #spec: RunSpec;
   readonly #observer: RunObserver;
   readonly #hasViewChanges: boolean;
-  readonly #start: Omit<Start, "process" | "members" | "messages">;
-  readonly #shownEvents: number;
+  readonly #startTemplate: Omit<Start, "process" | "members" | "messages">;
+  readonly #maxViewerEvents: number;
   readonly #limits: { processes: number; maxEvents: number };
-  readonly #player: FaultPlayer;
+  readonly #faultPlayer: FaultPlayer;
   readonly #views: ViewTracker;
-  readonly #cut = new AbortController();
-  readonly #over = Promise.withResolvers<void>();
+  readonly #abortController = new AbortController();
+  readonly #completion = Promise.withResolvers<void>();
   readonly #slots: readonly Slot[];
-  /** Whether the processes wait for `stop`. */
-  #stays: boolean;
-  #end: { readonly afterMs: Millis; readonly timer: ReturnType<typeof setTimeout> } | null = null;
-  #blocked = "";
-  /** Whether the early end of the run has been reported. */
-  #hasReportedLoss = false;
-  #blockedTimer: ReturnType<typeof setTimeout> | undefined;
+  /** Whether the processes stay in the group after finishing, until they receive `stop`. */
+  #peersAwaitStop: boolean;
+  #scheduledAbort:
+    | { readonly afterMs: Millis; readonly timer: ReturnType<typeof setTimeout> }
+    | null = null;
+  #lastNoQuorumKey = "";
+  #hasReportedQuorumLoss = false;
+  #noQuorumTimer: ReturnType<typeof setTimeout> | undefined;
   #slowest: ProcessId | null = null;
   /** When to recompute `#slowest`. */
   #nextSlowestAt: Millis = 0;
 
   /** The processes that were restarted with an outdated version. */
-  readonly #outdated = new Set<ProcessId>();
+  readonly #outdatedProcesses = new Set<ProcessId>();
 
   /** The processes, by number. */
   readonly links: PeerLink[];
@@ -117,8 +119,8 @@ export class GroupRun {
     this.#observer = observer;
     const members = contacts.map(({ member }) => member);
     this.#hasViewChanges = hasViewChanges(members, spec);
-    this.#stays = this.#hasViewChanges && isPlanned(plan);
-    this.links = contacts.map((each, process) => new PeerLink(process, each));
+    this.#peersAwaitStop = this.#hasViewChanges && isPlanned(plan);
+    this.links = contacts.map((entry, process) => new PeerLink(process, entry));
     this.#slots = this.links.map((link, slot) => ({
       link,
       messages: slot < senders ? messages : 0,
@@ -130,33 +132,37 @@ export class GroupRun {
     const maxEvents = 2 * Math.min(senders, processes) * messages + 16;
     this.#limits = { processes, maxEvents };
     const { viewer = null } = observer;
-    this.#shownEvents = viewer === null ? 0 : Math.max(1, Math.floor(viewer.maxEvents / processes));
+    this.#maxViewerEvents = viewer === null
+      ? 0
+      : Math.max(1, Math.floor(viewer.maxEvents / processes));
     // Streamed events survive a crash of their process, but streaming would lower a measured rate.
-    const isMeasured = load.intervalMaxMs === 0 && !isPlanned(plan);
-    const wanted = this.#hasViewChanges && !isMeasured ? maxEvents : this.#shownEvents;
-    this.#start = {
+    const measuresRate = load.intervalMaxMs === 0 && !isPlanned(plan);
+    const streamedEvents = this.#hasViewChanges && !measuresRate
+      ? maxEvents
+      : this.#maxViewerEvents;
+    this.#startTemplate = {
       type: "start",
       ...load,
-      ...(wanted === 0 ? {} : { liveEvents: Math.min(wanted, MAX_LIVE_EVENTS) }),
+      ...(streamedEvents === 0 ? {} : { liveEvents: Math.min(streamedEvents, MAX_LIVE_EVENTS) }),
       silenceMs: MAX_SILENCE_MS,
-      run: newRun(),
+      run: createRunId(),
       ...(this.#hasViewChanges
         ? { patienceMs: failureTimeoutMs }
         : load.order !== "none" && findOutdated(members) === null
         ? { probes: true }
         : {}),
     };
-    this.#player = new FaultPlayer(plan, {
+    this.#faultPlayer = new FaultPlayer(plan, {
       crash: (slot) => this.#crash(this.#slots[slot]!.link),
       restart: (slot) => {
         this.#slots[slot]!.open = "planned";
         this.#slots[slot]!.overdueAt = performance.now() + RESTART_OVERDUE_MS;
       },
-      stop: (slot, ms) => this.#stop(this.#slots[slot]!.link, ms),
+      stop: (slot, ms) => this.#pause(this.#slots[slot]!.link, ms),
       cut: (parts, ms) => {
-        const present = this.#partition(parts, ms);
-        this.faults.cut(present, ms);
-        this.#emit({ type: "cut", parts: present, ms });
+        const liveProcesses = this.#partition(parts, ms);
+        this.faults.cut(liveProcesses, ms);
+        this.#emit({ type: "cut", parts: liveProcesses, ms });
       },
     });
   }
@@ -169,52 +175,59 @@ export class GroupRun {
   /** Runs to completion. */
   async run(): Promise<void> {
     const { signal } = this.#observer;
-    const cut = () => this.#cut.abort();
-    const timer = setTimeout(cut, this.#spec.timeoutMs);
+    const abortRun = () => this.#abortController.abort();
+    const timer = setTimeout(abortRun, this.#spec.timeoutMs);
     const heartbeat = setInterval(() => {
       for (const link of this.links) link.sendHeartbeat();
     }, HEARTBEAT_MS);
-    signal.addEventListener("abort", cut);
-    if (signal.aborted) cut();
+    signal.addEventListener("abort", abortRun);
+    if (signal.aborted) abortRun();
     try {
       for (const slot of this.#slots) this.#startProcess(slot);
-      if (this.#hasViewChanges) this.#admitRestarted().catch(this.#over.reject);
-      await this.#over.promise;
+      if (this.#hasViewChanges) this.#admitRestarted().catch(this.#completion.reject);
+      await this.#completion.promise;
     } finally {
-      this.#player.stop();
-      this.#endAfter(null);
-      clearTimeout(this.#blockedTimer);
+      this.#faultPlayer.stop();
+      this.#scheduleAbort(null);
+      clearTimeout(this.#noQuorumTimer);
       clearTimeout(timer);
       clearInterval(heartbeat);
-      signal.removeEventListener("abort", cut);
-      cut();
+      signal.removeEventListener("abort", abortRun);
+      abortRun();
     }
     for (const link of this.links) link.send({ type: "release" });
   }
 
-  #startProcess({ link, messages }: Slot, more: Pick<Start, "joins"> = {}): void {
+  #startProcess({ link, messages }: Slot, joinOptions: Pick<Start, "joins"> = {}): void {
     const members = this.links.map(({ contact: { member: { name, udp, region } } }) => ({
       name,
       udp,
       region,
     }));
-    const stays = this.#stays ? { stays: true } : {};
-    const start = { ...this.#start, process: link.process, messages, members, ...stays, ...more };
+    const stays = this.#peersAwaitStop ? { stays: true } : {};
+    const start = {
+      ...this.#startTemplate,
+      process: link.process,
+      messages,
+      members,
+      ...stays,
+      ...joinOptions,
+    };
     link.run(start, {
-      cut: this.#cut.signal,
+      cut: this.#abortController.signal,
       limits: this.#limits,
-      plays: this.#stays,
+      plays: this.#peersAwaitStop,
       onChange: () => this.#update(),
       onView: (view) => this.#handleView(view),
       viewer: this.#observer.viewer ?? null,
-      shownEvents: this.#shownEvents,
-    }).catch(this.#over.reject);
+      shownEvents: this.#maxViewerEvents,
+    }).catch(this.#completion.reject);
   }
 
   /** Re-evaluates the run after any process's state has changed. */
   #update(): void {
-    this.#observer.onProgress(this.#progress());
-    if (!this.#cut.signal.aborted) { // After a cut, closed connections aren't crashes.
+    this.#observer.onProgress(this.#buildProgress());
+    if (!this.#abortController.signal.aborted) { // After an abort, closed connections aren't crashes.
       for (const { process, hasVanished, hasStarted, lastEventAt } of this.links) {
         if (hasVanished && hasStarted) this.faults.crashed(process, lastEventAt);
       }
@@ -222,23 +235,23 @@ export class GroupRun {
     if (this.#hasViewChanges) { for (const slot of this.#slots) this.#detectDeath(slot); }
     if (this.links.every(({ isActive }) => !isActive)) {
       if (this.#hasViewChanges && this.links.every(({ hasVanished }) => hasVanished)) {
-        this.#reportLost();
+        this.#reportQuorumLoss();
       }
-      return this.#over.resolve();
+      return this.#completion.resolve();
     }
-    const present = this.links.filter(({ isGone }) => !isGone);
-    if (present.every(({ isReady }) => isReady)) this.#player.start();
+    const liveProcesses = this.links.filter(({ isGone }) => !isGone);
+    if (liveProcesses.every(({ isReady }) => isReady)) this.#faultPlayer.start();
     if (this.#hasViewChanges) {
-      this.#reportNoQuorum(present);
-      if (this.#stays && this.#isSettled(present)) {
-        this.#stays = false;
-        for (const link of present) link.send({ type: "stop" });
+      this.#reportNoQuorum(liveProcesses);
+      if (this.#peersAwaitStop && this.#hasRecovered(liveProcesses)) {
+        this.#peersAwaitStop = false;
+        for (const link of liveProcesses) link.send({ type: "stop" });
       }
     }
-    this.#endAfter(this.#gracePeriod());
+    this.#scheduleAbort(this.#gracePeriod());
   }
 
-  #progress(): RunProgress {
+  #buildProgress(): RunProgress {
     const awaited = new Map<ProcessId, number>();
     let multicast = 0;
     let delivered = 0;
@@ -265,16 +278,16 @@ export class GroupRun {
   }
 
   #emit(event: GroupRunEvent): void {
-    this.#observer.onEvent?.(event, Math.max(0, this.#player.elapsedMs));
+    this.#observer.onEvent?.(event, Math.max(0, this.#faultPlayer.elapsedMs));
   }
 
   // --- ending the run
 
   /** Returns whether the group has recovered from all planned faults. */
-  #isSettled(present: readonly PeerLink[]): boolean {
-    return this.#player.elapsedMs >= plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
+  #hasRecovered(liveProcesses: readonly PeerLink[]): boolean {
+    return this.#faultPlayer.elapsedMs >= plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
       this.#slots.every(({ open }) => open !== "planned") &&
-      present.every((link) =>
+      liveProcesses.every((link) =>
         link.isReady && !this.isExcluded(link) && link.blockedBy.length === 0
       );
   }
@@ -282,22 +295,24 @@ export class GroupRun {
   /** Returns the grace period if no process can finish any more; otherwise null. */
   #gracePeriod(): Millis | null {
     if (!this.#hasViewChanges) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
-    if (this.#isLost) return GRACE_MS;
-    if (this.#player.isActive || this.#slots.some(({ open }) => open === "planned")) return null;
-    const inside = this.links.filter((link) => link.isActive && !this.isExcluded(link));
+    if (this.#hasLostQuorum) return GRACE_MS;
+    if (this.#faultPlayer.isActive || this.#slots.some(({ open }) => open === "planned")) {
+      return null;
+    }
+    const activeMembers = this.links.filter((link) => link.isActive && !this.isExcluded(link));
     // Finished processes don't admit joiners.
-    if (inside.length === 0 && this.links.some(({ end }) => end?.complete)) return GRACE_MS;
-    return inside.every(({ blockedBy }) => blockedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
+    if (activeMembers.length === 0 && this.links.some(({ end }) => end?.complete)) return GRACE_MS;
+    return activeMembers.every(({ blockedBy }) => blockedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
   }
 
   /**
    * Whether the group has lost its quorum permanently. Restarts don't help, because admitting a
    * joiner needs a quorum.
    */
-  get #isLost(): boolean {
+  get #hasLostQuorum(): boolean {
     const { members } = this.#views;
-    const ended = members.filter((process) => this.links[process]!.hasVanished).length;
-    return !isQuorum(members.length, members.length - ended, ended);
+    const exitedCount = members.filter((process) => this.links[process]!.hasVanished).length;
+    return !isQuorum(members.length, members.length - exitedCount, exitedCount);
   }
 
   /** Returns whether the process is outside the current view: excluded, or not yet admitted. */
@@ -306,23 +321,25 @@ export class GroupRun {
   }
 
   /** Schedules the run to be cut short after `afterMs`; null cancels that. */
-  #endAfter(afterMs: Millis | null): void {
-    if (afterMs === (this.#end?.afterMs ?? null)) return;
-    clearTimeout(this.#end?.timer);
-    this.#end = afterMs === null
+  #scheduleAbort(afterMs: Millis | null): void {
+    if (afterMs === (this.#scheduledAbort?.afterMs ?? null)) return;
+    clearTimeout(this.#scheduledAbort?.timer);
+    this.#scheduledAbort = afterMs === null
       ? null
       : { afterMs, timer: setTimeout(() => this.#abort(), afterMs) };
   }
 
   #abort(): void {
-    if (this.#hasViewChanges && this.links.every(({ end }) => end === null)) this.#reportLost();
-    this.#cut.abort();
+    if (this.#hasViewChanges && this.links.every(({ end }) => end === null)) {
+      this.#reportQuorumLoss();
+    }
+    this.#abortController.abort();
   }
 
   /** Reports that the run ends early, and which processes remain. */
-  #reportLost(): void {
-    if (this.#hasReportedLoss) return;
-    this.#hasReportedLoss = true;
+  #reportQuorumLoss(): void {
+    if (this.#hasReportedQuorumLoss) return;
+    this.#hasReportedQuorumLoss = true;
     const left = this.#views.members.filter((process) => this.links[process]!.isActive);
     this.#emit({ type: "lost", processes: left });
   }
@@ -337,7 +354,7 @@ export class GroupRun {
     this.#emit({ type: "crash", process: link.process });
   }
 
-  #stop(link: PeerLink, ms: Millis): void {
+  #pause(link: PeerLink, ms: Millis): void {
     link.send({ type: "pause", ms });
     this.faults.stopped(link.process, ms);
     this.#emit({ type: "stop", process: link.process, ms });
@@ -359,27 +376,29 @@ export class GroupRun {
   #handleView(view: ViewRecord): void {
     const event = this.#views.apply(view);
     if (event === null) return;
-    // The members may only have seen silence from a process that we know has exited.
+    // The members may report a process as silent when this server knows that it has exited.
     const left = event.left.map(({ process, why }) => {
       const { hasVanished, isCrashPlanned } = this.links[process]!;
-      const hasEnded = why === "silent" && (hasVanished || isCrashPlanned);
-      return { process, why: hasEnded ? "ended" as const : why };
+      const hasExited = why === "silent" && (hasVanished || isCrashPlanned);
+      return { process, why: hasExited ? "ended" as const : why };
     });
     this.#emit({ ...event, left });
   }
 
   /** Reports the processes that have no quorum. */
-  #reportNoQuorum(present: readonly PeerLink[]): void {
-    const blocked = present.filter(({ isActive, blockedBy }) => isActive && blockedBy.length > 0);
-    const text = blocked.map(({ process }) => process).join();
-    if (text === this.#blocked) return;
-    this.#blocked = text;
-    clearTimeout(this.#blockedTimer);
-    this.#blockedTimer = setTimeout(() => {
+  #reportNoQuorum(liveProcesses: readonly PeerLink[]): void {
+    const blocked = liveProcesses.filter(({ isActive, blockedBy }) =>
+      isActive && blockedBy.length > 0
+    );
+    const key = blocked.map(({ process }) => process).join();
+    if (key === this.#lastNoQuorumKey) return;
+    this.#lastNoQuorumKey = key;
+    clearTimeout(this.#noQuorumTimer);
+    this.#noQuorumTimer = setTimeout(() => {
       const without = new Set(blocked.flatMap(({ blockedBy }) => blockedBy));
       const processes = blocked.map(({ process }) => process);
       this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
-    }, BATCH_MS);
+    }, NO_QUORUM_BATCH_MS);
   }
 
   // --- restarts
@@ -393,24 +412,24 @@ export class GroupRun {
 
   /** Admits restarted processes until the run is over. */
   async #admitRestarted(): Promise<void> {
-    const { signal } = this.#cut;
-    for (; !signal.aborted; await pause(POLL_MS, signal)) {
-      const free = this.#slots.filter(({ link, open }) => open !== null && link.hasVanished);
-      if (free.length === 0) continue;
+    const { signal } = this.#abortController;
+    for (; !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
+      const vacantSlots = this.#slots.filter(({ link, open }) => open !== null && link.hasVanished);
+      if (vacantSlots.length === 0) continue;
       const members = await this.#observer.registered?.().catch(() => []) ?? [];
-      for (const slot of free) {
+      for (const slot of vacantSlots) {
         this.#reportOverdue(slot);
         const { name } = slot.link.contact.member;
-        const member = members.find((each) => each.name === name);
+        const member = members.find((entry) => entry.name === name);
         if (member === undefined) continue;
         if (!member.lasting) {
           this.#reportOutdated(slot.link.process);
           continue;
         }
-        const found = await contact(member, signal, this.#observer.authenticator);
-        if (found.connection === null) continue; // This is still the dead process's registration.
-        if (this.#mayJoin) this.#admit(slot, found);
-        else found.connection.close();
+        const newContact = await contact(member, signal, this.#observer.authenticator);
+        if (newContact.connection === null) continue; // This is still the dead process's registration.
+        if (this.#mayJoin) this.#admit(slot, newContact);
+        else newContact.connection.close();
       }
     }
   }
@@ -422,38 +441,38 @@ export class GroupRun {
   }
 
   #reportOutdated(process: ProcessId): void {
-    if (this.#outdated.has(process)) return;
-    this.#outdated.add(process);
+    if (this.#outdatedProcesses.has(process)) return;
+    this.#outdatedProcesses.add(process);
     this.#emit({ type: "outdated", process });
   }
 
-  /** Whether the group admits joiners. It stops once any process has finished. */
+  /** Whether the group admits joiners, which it does only until a process has finished. */
   get #mayJoin(): boolean {
-    return !this.#cut.signal.aborted && this.links.length < MAX_GROUP_SIZE &&
+    return !this.#abortController.signal.aborted && this.links.length < MAX_GROUP_SIZE &&
       this.links.every(({ end }) => end === null);
   }
 
-  #admit(slot: Slot, found: Contact): void {
-    const before = slot.link;
-    const link = new PeerLink(this.links.length, found);
+  #admit(slot: Slot, newContact: Contact): void {
+    const previousLink = slot.link;
+    const link = new PeerLink(this.links.length, newContact);
     this.links.push(link);
-    this.returns.set(link.process, before.process);
+    this.returns.set(link.process, previousLink.process);
     slot.link = link;
     slot.open = null;
     slot.overdueAt = Infinity;
     // The replacement multicasts the messages that its predecessor didn't.
-    slot.messages = Math.max(0, slot.messages - before.multicastCount);
+    slot.messages = Math.max(0, slot.messages - previousLink.multicastCount);
     this.#limits.processes++;
     this.#limits.maxEvents += 2 * slot.messages;
-    this.#observer.viewer?.onReturned(link.process, before.process, found.member);
-    this.#emit({ type: "restart", process: link.process, formerly: before.process });
+    this.#observer.viewer?.onReturned(link.process, previousLink.process, newContact.member);
+    this.#emit({ type: "restart", process: link.process, formerly: previousLink.process });
     this.#startProcess(slot, { joins: true });
-    for (const { parts, ms } of this.#player.cuts) this.#partition(parts, ms);
+    for (const { parts, ms } of this.#faultPlayer.cuts) this.#partition(parts, ms);
   }
 }
 
-/** Returns a random run number from 1 to 2^48 - 1. */
-function newRun(): number {
+/** Returns a random run ID from 1 to 2^48 - 1. */
+function createRunId(): number {
   const [high, low] = crypto.getRandomValues(new Uint32Array(2));
   return (high! & 0xffff) * 2 ** 32 + low! || 1;
 }
@@ -461,11 +480,11 @@ function newRun(): number {
 /** Records the faults of a run, with timestamps from this machine's clock. */
 class FaultRecorder {
   readonly #clock = new WallClock();
-  readonly #all: TracedFault[] = [];
+  readonly #recorded: TracedFault[] = [];
   readonly #killedAt = new Map<ProcessId, Millis>();
 
   get all(): readonly TracedFault[] {
-    return this.#all;
+    return this.#recorded;
   }
 
   /** Records when a process was asked to crash. The crash follows shortly afterwards. */
@@ -478,9 +497,9 @@ class FaultRecorder {
    * effect.
    */
   crashed(process: ProcessId, lastEventAt: Millis): void {
-    if (crashedIn(this.#all).has(process)) return;
+    if (crashedIn(this.#recorded).has(process)) return;
     const at = Math.max(lastEventAt, this.#killedAt.get(process) ?? this.#clock.now());
-    this.#all.push({ kind: "crash", process, links: [], at, end: null });
+    this.#recorded.push({ kind: "crash", process, links: [], at, end: null });
   }
 
   stopped(process: ProcessId, ms: Millis): void {
@@ -493,6 +512,6 @@ class FaultRecorder {
 
   #record(fault: Pick<TracedFault, "kind"> & Partial<TracedFault>, ms: Millis): void {
     const at = this.#clock.now();
-    this.#all.push({ process: null, links: [], ...fault, at, end: at + ms });
+    this.#recorded.push({ process: null, links: [], ...fault, at, end: at + ms });
   }
 }

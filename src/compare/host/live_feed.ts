@@ -1,5 +1,5 @@
 /**
- * A log of messages that readers consume as server-sent events, each at its own pace.
+ * A log of messages that readers consume independently, as server-sent events.
  *
  * A new reader gets all retained messages, and then the new ones. Each message is stored once and a
  * reader is only a position, so a slow reader costs no memory. A reader that stalls is dropped; a
@@ -18,7 +18,7 @@ export interface LiveFeedOptions {
 }
 
 /** How long a browser waits before reconnecting. */
-const RETRY_MS: Millis = 1000;
+const RECONNECT_DELAY_MS: Millis = 1000;
 
 /** The chunk size. Small chunks show whether a reader is making progress. */
 const CHUNK_BYTES = 65_536;
@@ -26,38 +26,37 @@ const CHUNK_BYTES = 65_536;
 export class LiveFeed {
   readonly #stallMs: Millis;
   /** Distinguishes this feed's event IDs from those of other feeds. */
-  readonly #token = crypto.randomUUID().slice(0, 8);
+  readonly #feedId = crypto.randomUUID().slice(0, 8);
   /** Indexed by ID; null for withdrawn messages. */
   readonly #messages: (Uint8Array<ArrayBuffer> | null)[] = [];
-  readonly #readers = new Set<Reader>();
-  readonly #first = Promise.withResolvers<void>();
+  readonly #readerCount = new Set<Reader>();
+  readonly #firstReader = Promise.withResolvers<void>();
   /** Resolves when a message is published, a reader joins or leaves, or the feed ends. */
   #changed = Promise.withResolvers<void>();
-  #ended = false;
+  #hasEnded = false;
 
   constructor({ stallMs = 10_000 }: LiveFeedOptions = {}) {
     this.#stallMs = stallMs;
   }
 
-  /** The number of connected readers. */
   get readers(): number {
-    return this.#readers.size;
+    return this.#readerCount.size;
   }
 
   /** Resolves when the first reader connects; it may have left since. */
   get firstReader(): Promise<void> {
-    return this.#first.promise;
+    return this.#firstReader.promise;
   }
 
-  /** Resolves when `isEnough` accepts the reader count. */
-  async untilReaders(isEnough: (count: number) => boolean): Promise<void> {
-    while (!isEnough(this.readers)) await this.#changed.promise;
+  /** Resolves when the reader count satisfies `predicate`. */
+  async untilReaders(predicate: (count: number) => boolean): Promise<void> {
+    while (!predicate(this.readers)) await this.#changed.promise;
   }
 
   /** Appends a JSON-serializable message, and returns its ID. */
   publish(message: unknown): number {
     const id = this.#messages.length;
-    const text = `id: ${this.#token}-${id}\ndata: ${JSON.stringify(message)}\n\n`;
+    const text = `id: ${this.#feedId}-${id}\ndata: ${JSON.stringify(message)}\n\n`;
     this.#messages.push(new TextEncoder().encode(text));
     this.#wakeWaiters();
     return id;
@@ -70,7 +69,7 @@ export class LiveFeed {
 
   /** Ends the feed. Readers are closed once they have read everything. */
   end(): void {
-    this.#ended = true;
+    this.#hasEnded = true;
     this.#wakeWaiters();
   }
 
@@ -81,34 +80,34 @@ export class LiveFeed {
   read(lastId: string | null): ReadableStream<Uint8Array<ArrayBuffer>> {
     const reader: Reader = {
       position: this.#positionAfter(lastId),
-      rest: new TextEncoder().encode(`retry: ${RETRY_MS}\n\n`),
+      rest: new TextEncoder().encode(`retry: ${RECONNECT_DELAY_MS}\n\n`),
       stall: undefined,
     };
-    this.#readers.add(reader);
-    this.#first.resolve();
+    this.#readerCount.add(reader);
+    this.#firstReader.resolve();
     this.#wakeWaiters();
     return new ReadableStream({
       pull: (controller) => this.#pull(reader, controller),
-      cancel: () => this.#leave(reader),
+      cancel: () => this.#removeReader(reader),
     });
   }
 
   /** Called when the reader has consumed its previous chunk. */
   async #pull(reader: Reader, controller: ReadableStreamDefaultController): Promise<void> {
     clearTimeout(reader.stall);
-    while (this.#readers.has(reader) && !this.#fill(reader)) {
-      if (this.#ended) {
-        this.#leave(reader);
+    while (this.#readerCount.has(reader) && !this.#loadNextMessage(reader)) {
+      if (this.#hasEnded) {
+        this.#removeReader(reader);
         controller.close();
         return;
       }
       await this.#changed.promise;
     }
-    if (!this.#readers.has(reader)) return;
+    if (!this.#readerCount.has(reader)) return;
     controller.enqueue(reader.rest.slice(0, CHUNK_BYTES));
     reader.rest = reader.rest.subarray(CHUNK_BYTES);
     reader.stall = setTimeout(() => {
-      this.#leave(reader);
+      this.#removeReader(reader);
       controller.error(new Error("The reader has stalled"));
     }, this.#stallMs);
   }
@@ -117,15 +116,15 @@ export class LiveFeed {
    * Loads the reader's next message unless one is partly sent. Returns false if there is nothing to
    * send.
    */
-  #fill(reader: Reader): boolean {
+  #loadNextMessage(reader: Reader): boolean {
     while (reader.rest.length === 0 && reader.position < this.#messages.length) {
       reader.rest = this.#messages[reader.position++] ?? reader.rest;
     }
     return reader.rest.length > 0;
   }
 
-  #leave(reader: Reader): void {
-    if (!this.#readers.delete(reader)) return;
+  #removeReader(reader: Reader): void {
+    if (!this.#readerCount.delete(reader)) return;
     clearTimeout(reader.stall);
     this.#wakeWaiters();
   }
@@ -136,8 +135,8 @@ export class LiveFeed {
   }
 
   #positionAfter(lastId: string | null): number {
-    const [, token, digits] = /^([0-9a-f]+)-(\d{1,15})$/.exec(lastId ?? "") ?? [];
-    return token === this.#token ? Math.min(Number(digits) + 1, this.#messages.length) : 0;
+    const [, feedId, digits] = /^([0-9a-f]+)-(\d{1,15})$/.exec(lastId ?? "") ?? [];
+    return feedId === this.#feedId ? Math.min(Number(digits) + 1, this.#messages.length) : 0;
   }
 }
 

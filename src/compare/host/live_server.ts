@@ -84,12 +84,12 @@ export class LiveServer {
         },
         onError: () => new Response("Failed\n", { status: 500, headers: HEADERS }),
       },
-      (request) => this.#answer(request),
+      (request) => this.#handleRequest(request),
     );
     this.address = { host, port: this.#server.addr.port };
-    const shown = isUnspecified(host) ? (host === "::" ? "::1" : "127.0.0.1") : host;
+    const urlHost = isUnspecified(host) ? (host === "::" ? "::1" : "127.0.0.1") : host;
     this.url = `http://${
-      formatAddress({ host: shown, port: this.#server.addr.port })
+      formatAddress({ host: urlHost, port: this.#server.addr.port })
     }${this.#path}`;
   }
 
@@ -98,42 +98,42 @@ export class LiveServer {
   }
 
   /**
-   * Closes once all viewers have received everything, or after `withinMs`. Stalled connections end
+   * Closes once all viewers have received everything, or after `timeoutMs`. Stalled connections end
    * when this process exits.
    */
-  async close(withinMs: Millis): Promise<void> {
+  async close(timeoutMs: Millis): Promise<void> {
     this.feed.end();
-    await waitAtMost(withinMs, this.#server.shutdown());
+    await waitAtMost(timeoutMs, this.#server.shutdown());
   }
 
-  #answer(request: Request): Response {
-    if (!this.#isByAddress(request)) {
-      return refuse(403, "Open this page by its address, not by another name");
+  #handleRequest(request: Request): Response {
+    if (!this.#hasAllowedHost(request)) {
+      return errorResponse(403, "Open this page by its address, not by another name");
     }
-    if (request.method !== "GET") return refuse(405, "This page is read-only");
+    if (request.method !== "GET") return errorResponse(405, "This page is read-only");
     switch (new URL(request.url).pathname) {
       case this.#path:
-        if (isForeign(request) && !isLink(request)) {
-          return refuse(403, "This page can't be embedded in another one");
+        if (isCrossOrigin(request) && !isTopLevelNavigation(request)) {
+          return errorResponse(403, "This page can't be embedded in another one");
         }
         return new Response(this.#page, {
           headers: { ...HEADERS, "content-type": "text/html; charset=utf-8" },
         });
       case `${this.#path}events`:
-        if (isForeign(request) || isNavigation(request)) {
-          return refuse(403, "Only the page at this address can use this");
+        if (isCrossOrigin(request) || isNavigation(request)) {
+          return errorResponse(403, "Only the page at this address can use this");
         }
-        return this.#stream(request);
+        return this.#openEventStream(request);
       case this.#path.slice(0, -1):
         return new Response(null, { status: 308, headers: { location: this.#path } });
       default:
-        return refuse(404, "There is nothing here: open the whole link that mpcomm printed");
+        return errorResponse(404, "There is nothing here: open the whole link that mpcomm printed");
     }
   }
 
-  #stream(request: Request): Response {
+  #openEventStream(request: Request): Response {
     if (this.feed.readers >= MAX_VIEWERS) {
-      return refuse(503, "Too many people are watching already");
+      return errorResponse(503, "Too many people are watching already");
     }
     const body = this.feed.read(request.headers.get("last-event-id"));
     return new Response(body, { headers: { ...HEADERS, "content-type": "text/event-stream" } });
@@ -143,7 +143,7 @@ export class LiveServer {
    * Returns whether the Host header is an IP address, `localhost`, or the configured name. The port
    * may differ, as it does through a tunnel.
    */
-  #isByAddress({ headers }: Request): boolean {
+  #hasAllowedHost({ headers }: Request): boolean {
     const host = (headers.get("host") ?? "").replace(/:\d*$/, "").toLowerCase();
     const literal = host.replace(/^\[(.*)\]$/, "$1");
     return isIP(literal) !== 0 || host === "localhost" || host === this.#host.toLowerCase();
@@ -154,7 +154,7 @@ export class LiveServer {
  * Returns whether the request comes from a page of another site or port. For a remote address,
  * browsers omit Sec-Fetch-Site, but they do send Origin for an event stream.
  */
-function isForeign({ headers }: Request): boolean {
+function isCrossOrigin({ headers }: Request): boolean {
   const site = headers.get("sec-fetch-site");
   if (site === "cross-site" || site === "same-site") return true;
   const origin = headers.get("origin");
@@ -167,12 +167,11 @@ function isNavigation({ headers }: Request): boolean {
     (headers.get("accept") ?? "").includes("text/html");
 }
 
-/** Returns whether the request is a top-level navigation, such as a followed link. */
-function isLink(request: Request): boolean {
+function isTopLevelNavigation(request: Request): boolean {
   return isNavigation(request) && request.headers.get("sec-fetch-dest") === "document";
 }
 
-function refuse(status: number, text: string): Response {
+function errorResponse(status: number, text: string): Response {
   return new Response(`${text}\n`, {
     status,
     headers: { ...HEADERS, "content-type": "text/plain; charset=utf-8" },

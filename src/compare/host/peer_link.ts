@@ -21,7 +21,6 @@ import type { Contact } from "./contact.ts";
 /** A process that was asked for its journal is abandoned after this much silence. */
 const FINISH_TIMEOUT_MS: Millis = 5000;
 
-/** A problem at one process. */
 export interface Problem {
   readonly process: ProcessId;
   readonly name: string;
@@ -59,19 +58,17 @@ export class PeerLink {
   region: string | null = null;
   /** The minimum delays of the process's emulated links; null without emulation. */
   delaysMs: readonly (Millis | null)[] | null = null;
-  /** The latest progress report. */
   progress: Progress | null = null;
   /** The process's final report; null until it arrives. */
   end: End | null = null;
   /** The part of the journal received so far. */
   journal: Journal;
-  /** Whether the process was asked to crash. */
   isCrashPlanned = false;
   /** Whether the connection failed or was lost. */
   hasVanished = false;
   #failure: string | null = null;
-  #started = false;
-  #hearsAlive = false;
+  #hasStarted = false;
+  #expectsHeartbeats = false;
 
   constructor(process: ProcessId, contact: Contact) {
     this.process = process;
@@ -81,7 +78,7 @@ export class PeerLink {
 
   /** Whether the process has accepted the run. */
   get hasStarted(): boolean {
-    return this.#started;
+    return this.#hasStarted;
   }
 
   /** Whether the process dropped out before the end. */
@@ -136,9 +133,8 @@ export class PeerLink {
     void this.contact.connection?.send(request);
   }
 
-  /** Sends a heartbeat, if the process expects them. */
   sendHeartbeat(): void {
-    if (this.#hearsAlive) this.send({ type: "alive" });
+    if (this.#expectsHeartbeats) this.send({ type: "alive" });
   }
 
   /** Starts the run, and handles the process's replies until it ends. */
@@ -153,10 +149,10 @@ export class PeerLink {
       return;
     }
     this.send(start);
-    let silence: NodeJS.Timeout | undefined;
+    let silenceTimer: NodeJS.Timeout | undefined;
     const finish = () => {
       this.send({ type: "finish" });
-      silence = setTimeout(() => {
+      silenceTimer = setTimeout(() => {
         this.#failure ??= "does not answer";
         connection.close();
       }, FINISH_TIMEOUT_MS);
@@ -166,12 +162,12 @@ export class PeerLink {
     try {
       while (this.end === null && this.#failure === null) {
         const message = await connection.receive();
-        silence?.refresh();
+        silenceTimer?.refresh();
         this.#handleReply(message, start, options);
         onChange();
       }
     } finally {
-      clearTimeout(silence);
+      clearTimeout(silenceTimer);
       cut.removeEventListener("abort", finish);
     }
   }
@@ -187,14 +183,14 @@ export class PeerLink {
       const reply: ControlReply = decodeControlReply(message);
       switch (reply.type) {
         case "accepted":
-          this.#started = true;
-          this.#hearsAlive = reply.hearsAlive === true;
+          this.#hasStarted = true;
+          this.#expectsHeartbeats = reply.hearsAlive === true;
           this.machine = reply.machine;
           this.region = reply.region;
           this.delaysMs = reply.delaysMs;
           viewer?.onJoined(this.process, reply.region, reply.machine);
           if (!options.plays || reply.plays === true) return;
-          this.#failure = "can't play the planned faults";
+          this.#failure = "doesn't support the planned faults";
           this.contact.connection!.close();
           return;
         case "progress":
@@ -202,7 +198,7 @@ export class PeerLink {
           return;
         case "log": {
           // Ignore leftovers from an earlier run.
-          if (!this.#started || !start.log) return;
+          if (!this.#hasStarted || !start.log) return;
           const from = this.journal.length;
           appendChunk(this.journal, reply, limits);
           const to = Math.min(this.journal.length, options.shownEvents);
@@ -212,14 +208,14 @@ export class PeerLink {
           return;
         }
         case "view":
-          if (!this.#started || !start.log) return;
+          if (!this.#hasStarted || !start.log) return;
           appendView(this.journal, reply, limits);
           options.onView(reply);
           if (reply.after <= options.shownEvents) viewer?.onView(this.process, reply);
           return;
         case "end":
           // Ignore the end of an earlier run that was cut short and abandoned.
-          if (!this.#started) return;
+          if (!this.#hasStarted) return;
           if (!start.log) checkDigest(reply, limits.processes);
           this.end = reply;
           return;
@@ -258,11 +254,11 @@ export class PeerLink {
 
 /** @throws {TypeError} if there is no digest, or it is for another number of processes. */
 function checkDigest({ digest }: End, processes: number): void {
-  if (digest === null) throw new TypeError("In message end: there is no digest; is the peer old?");
+  if (digest === null) throw new TypeError("In message end: missing digest; is the peer outdated?");
   const { senders, firstSkip, firstRepeat, firstEarly } = digest;
-  const isOfGroup = senders.length === processes &&
+  const matchesGroup = senders.length === processes &&
     [firstSkip, firstRepeat, firstEarly].every((first) => (first?.sender ?? 0) < processes);
-  if (!isOfGroup) throw new TypeError("In message end: the digest is of another group");
+  if (!matchesGroup) throw new TypeError("In message end: the digest belongs to another group");
 }
 
 function sliceColumns(
@@ -286,7 +282,7 @@ export interface RunViewer {
   /** Called when a process joins, with the region and machine it reports. */
   readonly onJoined: (process: ProcessId, region: string | null, machine: string) => void;
   /** Called when a process has been restarted, before it joins. */
-  readonly onReturned: (process: ProcessId, formerly: ProcessId, member: Member) => void;
+  readonly onReturned: (process: ProcessId, previousProcess: ProcessId, member: Member) => void;
   /** Called with a process's events since the last call. */
   readonly onEvents: (process: ProcessId, events: SeenEvents) => void;
   /** Called when a process installs a view, after its preceding events. */

@@ -1,4 +1,7 @@
-/** The faults and view changes of a run, as the comparison server observes them. */
+/**
+ * The faults and view changes of a run, as the comparison server observes them. Their types and
+ * field names are part of the `--json` output.
+ */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { Departure, ViewRecord } from "../../base/view_record.ts";
@@ -20,7 +23,7 @@ export type GroupRunEvent =
   | { readonly type: "crash"; readonly process: ProcessId }
   /** The process exited unexpectedly. */
   | { readonly type: "gone"; readonly process: ProcessId; readonly reason: string }
-  /** A restarted process takes over a dead one's slot, and requests admission. */
+  /** A restarted process takes over the slot of the dead process `formerly`, and asks to join. */
   | { readonly type: "restart"; readonly process: ProcessId; readonly formerly: ProcessId }
   /** A planned restart is overdue. */
   | { readonly type: "awaited"; readonly process: ProcessId }
@@ -36,7 +39,8 @@ export type GroupRunEvent =
   }
   | ViewChangeEvent
   /**
-   * These processes have no quorum without the others. An empty list means that all have resumed.
+   * These processes have no quorum, because they can't reach those in `without`. An empty list
+   * means that all have their quorum back.
    */
   | {
     readonly type: "halted";
@@ -48,7 +52,7 @@ export type GroupRunEvent =
 
 /** Merges the members' view reports into one sequence of view changes. */
 export class ViewTracker {
-  #number = 1;
+  #viewNumber = 1;
   #members: readonly ProcessId[];
 
   /** @param members The members of the first view. */
@@ -61,23 +65,24 @@ export class ViewTracker {
     return this.#members;
   }
 
-  /** Handles a process's view report. Returns the change, or null if the view is already known. */
   apply(view: ViewRecord): ViewChangeEvent | null {
     const { number, members, restored, since, at } = view;
-    if (number <= this.#number) return null;
-    const before = this.#members;
-    this.#number = number;
+    if (number <= this.#viewNumber) return null;
+    const previousMembers = this.#members;
+    this.#viewNumber = number;
     this.#members = members;
     const departures = new Map(view.left.map(({ process, why }) => [process, why]));
     // A joiner's report doesn't say which processes left, or why.
-    for (const process of before) {
+    for (const process of previousMembers) {
       if (!members.includes(process) && !departures.has(process)) departures.set(process, "silent");
     }
     return {
       type: "view",
       number,
       members,
-      joined: members.filter((process) => !before.includes(process) || departures.has(process)),
+      joined: members.filter((process) =>
+        !previousMembers.includes(process) || departures.has(process)
+      ),
       left: [...departures].map(([process, why]) => ({ process, why })),
       pauseMs: restored > 0 ? null : Math.max(0, at - since),
     };

@@ -13,7 +13,7 @@ export const command: Command<DeployOptions> = {
     "the same command continues where it stopped.",
     "Only the processes of the deployment can take part. Their hosts store the group's secret in " +
     "~/mpcomm-deploy/run, in files such as manager.secret.",
-    ...Object.entries(VERBS).map(([verb, does]) => `${verb}: ${does}`),
+    ...Object.entries(VERBS).map(([verb, description]) => `${verb}: ${description}`),
     "Exit code 3: a promised property was violated.",
   ],
   parser: deployOptions,

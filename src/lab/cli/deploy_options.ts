@@ -16,7 +16,7 @@ import { hostOptions, networkOptions } from "./lab_options.ts";
 /** The verbs and their help texts. */
 export const VERBS = {
   all: "up, run, down (the default)",
-  check: "see whether the hosts are ready and reach each other, and which ports to open",
+  check: "check that the hosts are ready and can reach each other, and list the ports to open",
   up: "copy mpcomm to the hosts, and start the manager and the peers",
   run: "run the experiment, show its output, and fetch its results",
   status: "show what is running on each host",
@@ -26,7 +26,7 @@ export const VERBS = {
   down: "stop everything, and remove it from the hosts",
 };
 
-const VERB = word({
+const VERB_PARSER = word({
   metavar: "VERB",
   noun: "verb",
   known: Object.keys(VERBS) as (keyof typeof VERBS)[],
@@ -36,7 +36,7 @@ const { out: _out, report: _report, ...experiment } = experimentOptions();
 
 export const deployOptions = merge(
   object("Arguments", {
-    verb: withDefault(argument(VERB, { description: [text("What to do")] }), "all" as const),
+    verb: withDefault(argument(VERB_PARSER, { description: [text("What to do")] }), "all" as const),
     host: maybeArgument(anyText("HOST"), "The host whose output to print"),
   }),
   object("Options", {

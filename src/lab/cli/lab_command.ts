@@ -1,4 +1,4 @@
-/** `mpcomm lab`: a whole experiment on this machine. */
+/** `mpcomm lab`: a whole experiment, on this machine or on the hosts of an inventory. */
 
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit_codes.ts";
@@ -27,8 +27,8 @@ export const command: Command<LabOptions> = {
       "one message at a time, to measure latency",
     "lab --peers 3 --messages 1000000 --interval 0ms --topology lan --log none":
       "millions of messages in little memory",
-    "lab --peers 5 --crash 2@3s --restart 2@6s": "a process is killed, and comes back",
-    "lab --peers 5 --cut 0,1/2,3,4@2s-8s": "a group that is split, and heals",
+    "lab --peers 5 --crash 2@3s --restart 2@6s": "kill a process and restart it",
+    "lab --peers 5 --cut 0,1/2,3,4@2s-8s": "partition the group, then heal it",
     "lab --out logs --json": "keep the logs, and print JSON",
     "lab --order none,lamport --report report.html": "write an HTML report",
     "lab --interval 50-200ms --live": "watch it happen, in a browser",
@@ -75,14 +75,14 @@ export const command: Command<LabOptions> = {
 function checkLocalOptions(
   { executables, sshConfig, acceptNewHostKeys, waitMs, check }: LabOptions,
 ): void {
-  const isGiven = {
+  const givenOptions = {
     "--executables": executables !== undefined,
     "--ssh-config": sshConfig !== undefined,
     "--accept-new-host-keys": acceptNewHostKeys,
     "--check": check,
     "--wait": waitMs !== undefined,
   };
-  for (const [option, is] of Object.entries(isGiven)) {
-    if (is) throw new UsageError(`${option}: there are no other machines without --inventory`);
+  for (const [option, isGiven] of Object.entries(givenOptions)) {
+    if (isGiven) throw new UsageError(`${option}: there are no other machines without --inventory`);
   }
 }

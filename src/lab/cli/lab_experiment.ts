@@ -30,7 +30,7 @@ import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { DEFAULT_MESSAGES, type LabOptions } from "./lab_options.ts";
 
 /** Exit codes from this value up mean that a signal killed the process. */
-const EXIT_SIGNAL = 128;
+const MIN_SIGNAL_EXIT_CODE = 128;
 
 /** The options of a lab, with all defaults filled in. */
 export type ResolvedLabOptions =
@@ -45,8 +45,8 @@ export async function resolveLabOptions(
   terminal: Terminal,
 ): Promise<ResolvedLabOptions> {
   const { out, report } = options;
-  const isPlanned = firstFaultOption(options) !== null;
-  const order = options.order ?? (isPlanned ? ["lamport"] : ORDERS);
+  const hasFaultPlan = firstFaultOption(options) !== null;
+  const order = options.order ?? (hasFaultPlan ? ["lamport"] : ORDERS);
   const messages = options.messages ?? messagesToOutlast(options) ?? DEFAULT_MESSAGES;
   if (out !== undefined) await prepareFolder(out, order, terminal);
   if (report !== undefined) await checkOutputFile(report);
@@ -86,7 +86,7 @@ export function compareArgs(
     "compare",
     "--manager",
     manager,
-    // A remote host may run an older executable, which only accepts the old name.
+    // A remote host may run an older executable, which only accepts the option's old name.
     ...experimentArgs(options).map((arg) => arg === "--failure-timeout" ? "--patience" : arg),
     ...(out === undefined ? [] : ["--out", out]),
     ...(report === undefined ? [] : ["--report", report]),
@@ -97,7 +97,7 @@ export function compareArgs(
   ];
 }
 
-/** Returns whether the user can close the live page by pressing Enter. */
+/** Returns whether the user can press Enter to start a run that waits for a viewer. */
 export async function acceptsEnter({ live }: LabOptions, terminal: Terminal): Promise<boolean> {
   return live && terminal.isStdinTerminal && !await isInBackground();
 }
@@ -106,26 +106,28 @@ export async function acceptsEnter({ live }: LabOptions, terminal: Terminal): Pr
  * Returns the environment variables that describe the lab to its processes.
  *
  * @param isInteractive Whether the user can press Enter.
- * @param where Where the lab runs, as a phrase for the report.
+ * @param locationPhrase Where the lab runs, for the report.
  * @param inventory The inventory file; null for a local lab.
  */
 export function labEnvironment(
   options: ResolvedLabOptions,
   isInteractive: boolean,
-  where: string,
+  locationPhrase: string,
   inventory: string | null = null,
 ): Readonly<Record<string, string>> {
   return {
     [LAB_VARIABLE]: isInteractive ? LAB_TYPED : "1",
     [TITLE_VARIABLE]: "mpcomm lab",
-    [PROVENANCE_VARIABLE]: formatLabProvenance(labProvenance(options, where, inventory)),
+    [PROVENANCE_VARIABLE]: formatLabProvenance(
+      buildLabProvenance(options, locationPhrase, inventory),
+    ),
   };
 }
 
 /** Returns the lab's command line and settings, for the report. */
-function labProvenance(
+function buildLabProvenance(
   options: ResolvedLabOptions,
-  where: string,
+  locationPhrase: string,
   inventory: string | null,
 ): LabProvenance {
   const { peers, topology, report } = options;
@@ -144,7 +146,7 @@ function labProvenance(
     facts: [
       ...(topology === undefined ? [] : [["Topology", topology]] as const),
       ...(link === null ? [] : [["Every link", link]] as const),
-      ["Where it ran", where],
+      ["Where it ran", locationPhrase],
     ],
   };
 }
@@ -158,26 +160,30 @@ export async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise
  * Starts the peers and runs the comparison server. With `--live`, the peers start only when the
  * page is opened, so that it shows them registering.
  *
- * @param compare Runs the comparison server to completion, and calls back when the peers may start.
+ * @param runCompare Runs the comparison server to completion, and calls back when the peers may
+ * start.
  * @returns The exit code.
  */
 export async function runExperiment(
   live: boolean,
   signals: Signals,
   startPeers: () => Promise<void>,
-  compare: (onStartSignal: () => void) => Promise<number>,
+  runCompare: (onStartSignal: () => void) => Promise<number>,
 ): Promise<number> {
   const { stop } = signals;
   if (!live) await startPeers();
   if (stop.aborted) return signals.exitCode(0);
   const startSignal = Promise.withResolvers<boolean>();
-  const comparing = compare(() => startSignal.resolve(true));
-  comparing.catch(() => {}); // Awaited below, unless something else fails first.
+  const compareExitCode = runCompare(() => startSignal.resolve(true));
+  compareExitCode.catch(() => {}); // Awaited below, unless something else fails first.
   if (live) {
-    const shouldStart = await Promise.race([startSignal.promise, comparing.then(() => false)]);
+    const shouldStart = await Promise.race([
+      startSignal.promise,
+      compareExitCode.then(() => false),
+    ]);
     if (shouldStart && !stop.aborted) await startPeers();
   }
-  const code = await comparing;
+  const code = await compareExitCode;
   // If a signal only closed the page after the run, the exit code is that of the run.
-  return live && code < EXIT_SIGNAL ? code : signals.exitCode(code);
+  return live && code < MIN_SIGNAL_EXIT_CODE ? code : signals.exitCode(code);
 }

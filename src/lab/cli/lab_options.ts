@@ -20,7 +20,6 @@ import { faultOptions } from "../../multicast/cli/fault_options.ts";
 
 /** The default number of local processes. */
 export const DEFAULT_PEERS = 6;
-/** The default number of messages per process. */
 export const DEFAULT_MESSAGES = 50;
 
 /** Returns the options of the emulated network. Each parser needs its own instances. */
@@ -29,8 +28,8 @@ export function networkOptions(topologyDefault: string) {
     topology: maybe(
       "--topology",
       topology(),
-      "Delays between regions: aws-2020, lan or a file. Regions are assigned in turn, or come " +
-        `from the inventory (default: ${topologyDefault})`,
+      "Delays between regions: aws-2020, lan or a file. Regions are assigned round-robin, or " +
+        `come from the inventory (default: ${topologyDefault})`,
     ),
     loss: maybe(
       "--loss",

@@ -41,22 +41,24 @@ import { readRelay, type RelayTargets } from "./relay/relay_reader.ts";
 
 /** Runs the experiment, and returns the exit code. */
 export async function runInventoryLab(
-  given: LabOptions,
+  givenOptions: LabOptions,
   path: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(path, given.topology, (text) => terminal.warn(text));
-  checkSenders(given.senders, inventory.peers.length);
-  checkFaults(given, inventory.peers.length);
-  checkLiveAddress(given.liveListen);
-  const options = await resolveLabOptions(given, inventory.peers.length, terminal);
+  const inventory = await readInventory(path, givenOptions.topology, (text) => terminal.warn(text));
+  checkSenders(givenOptions.senders, inventory.peers.length);
+  checkFaults(givenOptions, inventory.peers.length);
+  checkLiveAddress(givenOptions.liveListen);
+  const options = await resolveLabOptions(givenOptions, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
   const secret = await loadSecretLine(options, terminal) ?? newSecret(null);
   const isInteractive = await acceptsEnter(options, terminal);
-  const where = `on the ${
+  const locationPhrase = `on the ${
     plural(inventory.hosts.length, "host")
   } of an inventory, started through ssh`;
-  const processes = new LabProcesses(labEnvironment(options, isInteractive, where, inventory.file));
+  const processes = new LabProcesses(
+    labEnvironment(options, isInteractive, locationPhrase, inventory.file),
+  );
   const killAll = () => {
     processes.kill();
     labHosts.kill();
@@ -64,10 +66,10 @@ export async function runInventoryLab(
   using signals = catchSignals({ terminal, onSecond: killAll });
   signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
-  const supervised = new SupervisedHosts(labHosts, secret, terminal, signals.stop);
+  const supervisedHosts = new SupervisedHosts(labHosts, secret, terminal, signals.stop);
   const lab = new InventoryLab(options, {
     labHosts,
-    supervised,
+    supervised: supervisedHosts,
     processes,
     signals,
     isInteractive,
@@ -82,7 +84,7 @@ export async function runInventoryLab(
     return signals.exitCode(EXIT_FAILURE);
   } finally {
     await processes.end();
-    await supervised.close();
+    await supervisedHosts.close();
   }
 }
 
@@ -109,22 +111,23 @@ class InventoryLab {
   }
 
   /** Returns the exit code. */
-  async run(given: Inventory, executables: Executables): Promise<number> {
-    const { labHosts, supervised, processes, signals } = this.#context;
+  async run(givenOptions: Inventory, executables: Executables): Promise<number> {
+    const { labHosts, supervised: supervisedHosts, processes, signals } = this.#context;
     const { live } = this.#options;
     await labHosts.open();
-    const inventory = await resolveAliases(given, labHosts);
+    const inventory = await resolveAliases(givenOptions, labHosts);
     const { hosts, compare } = inventory;
     await labHosts.prepare(
       hosts,
       executables,
-      (host, ssh, executable) => supervised.createLauncher(host, ssh, remotePath(ssh, executable)),
+      (host, ssh, executable) =>
+        supervisedHosts.createLauncher(host, ssh, remotePath(ssh, executable)),
     );
-    const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
-    await checkNetwork(inventory, installed, signals.stop, this.#terminal);
+    const installedHosts = new Map(hosts.map((host) => [host, labHosts.at(host)]));
+    await checkNetwork(inventory, installedHosts, signals.stop, this.#terminal);
     if (signals.stop.aborted) return signals.exitCode(0);
     await startManager(inventory, labHosts, processes);
-    const startAll = () =>
+    const startAllPeers = () =>
       startPeers(
         inventory,
         { ...this.#options, countCrashes: (process) => countCrashes(this.#options, process) },
@@ -132,36 +135,37 @@ class InventoryLab {
         processes,
         this.#terminal,
       );
-    return await runExperiment(live, signals, startAll, async (onStartSignal) => {
-      let code = EXIT_FAILURE;
+    return await runExperiment(live, signals, startAllPeers, async (onStartSignal) => {
+      let exitCode = EXIT_FAILURE;
       this.hasStarted = true;
       await forEachHost([compare], async () => {
-        code = await this.#compare(inventory, onStartSignal);
+        exitCode = await this.#runCompare(inventory, onStartSignal);
       });
-      return code;
+      return exitCode;
     });
   }
 
   /** Runs the comparison server to completion, and writes the files that it sends. */
-  async #compare(
+  async #runCompare(
     { manager: { manager }, compare, peers }: Inventory,
     onStartSignal: () => void,
   ): Promise<number> {
-    const { labHosts, supervised, processes, signals: { stop }, isInteractive } = this.#context;
+    const { labHosts, supervised: supervisedHosts, processes, signals: { stop }, isInteractive } =
+      this.#context;
     const { ssh, launcher } = labHosts.at(compare);
     const { live, liveListen } = this.#options;
-    const page = live ? await forwardLive(ssh.ports, liveListen?.port ?? 0) : undefined;
-    if (page !== undefined) supervised.rememberForward(compare, page.port);
+    const pageAddress = live ? await forwardLive(ssh.ports, liveListen?.port ?? 0) : undefined;
+    if (pageAddress !== undefined) supervisedHosts.rememberForward(compare, pageAddress.port);
     // Name the peers explicitly: peers of an earlier manager at the same address may have
     // registered too.
     const names = peers.map(({ name }) => name);
-    const options = { ...this.#options, names, liveListen: page };
+    const options = { ...this.#options, names, liveListen: pageAddress };
     const args = compareArgs(options, formatAddress(manager), this.#terminal);
     using files = new ReceivedFiles(
       this.#options,
       (report) => announceReport(report, this.#terminal),
     );
-    const onLive = async () => await checkForward(page!.port);
+    const onLive = async () => await checkForward(pageAddress!.port);
     const targets: RelayTargets = {
       terminal: this.#terminal,
       files,
@@ -171,7 +175,7 @@ class InventoryLab {
     const reader: OutputReader = (stdout, onActivity) => readRelay(stdout, targets, onActivity);
     const { isStdoutTerminal, isStderrTerminal, width } = this.#terminal;
     const display = { stdout: isStdoutTerminal, stderr: isStderrTerminal, columns: width };
-    const code = await processes.relayToEnd(args, reader, {
+    const exitCode = await processes.relayToEnd(args, reader, {
       signal: stop,
       enter: isInteractive ? untilEnter(this.#terminal, stop) : null,
       launcher,
@@ -180,7 +184,7 @@ class InventoryLab {
         ...(Deno.noColor ? { NO_COLOR: "1" } : {}),
       },
     });
-    if (files.failure === null) return code;
+    if (files.failure === null) return exitCode;
     this.#terminal.error(files.failure);
     return EXIT_FAILURE;
   }

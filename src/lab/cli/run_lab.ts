@@ -27,14 +27,14 @@ import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 
 const DEFAULT_TOPOLOGY = "aws-2020";
 
-type LocalLab = ResolvedLabOptions & { readonly topology: string };
+type LocalLabOptions = ResolvedLabOptions & { readonly topology: string };
 
 /** Runs the experiment, and returns the exit code. */
-export async function runLab(given: LabOptions, terminal: Terminal): Promise<number> {
-  const { topology: name = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = given;
+export async function runLab(givenOptions: LabOptions, terminal: Terminal): Promise<number> {
+  const { topology: name = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = givenOptions;
   const topology = await readTopology(name, terminal);
-  const options = { ...await resolveLabOptions(given, peers, terminal), topology: name };
-  const secret = await loadSecretLine(given, terminal);
+  const options = { ...await resolveLabOptions(givenOptions, peers, terminal), topology: name };
+  const secret = await loadSecretLine(givenOptions, terminal);
   using startListener = options.live ? new StartSignalListener() : null;
   const isInteractive = await acceptsEnter(options, terminal);
   const processes = new LabProcesses({
@@ -48,8 +48,8 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
     terminal.print(describeExperiment(options, topology));
     const manager = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
     const args = compareArgs(options, manager, terminal);
-    const startAll = () => startPeers(options, topology, manager, processes, terminal);
-    return await runExperiment(options.live, signals, startAll, async (onStartSignal) => {
+    const startAllPeers = () => startPeers(options, topology, manager, processes, terminal);
+    return await runExperiment(options.live, signals, startAllPeers, async (onStartSignal) => {
       void startListener?.signaled.then(onStartSignal);
       const enter = isInteractive ? untilEnter(terminal, signals.stop) : null;
       // If a peer dies, the comparison server reports it and checks the remaining logs.
@@ -70,17 +70,17 @@ async function readTopology(name: string, terminal: Terminal): Promise<Topology>
 }
 
 async function startPeers(
-  options: LocalLab,
+  options: LocalLabOptions,
   topology: Topology,
   manager: string,
   processes: LabProcesses,
   terminal: Terminal,
 ): Promise<void> {
   const link = linkOverride(options);
-  let started = 0;
-  await Promise.all(Array.from({ length: options.peers }, async (_, p) => {
-    const crashes = countCrashes(options, p);
-    const name = `p${p}`;
+  let startedCount = 0;
+  await Promise.all(Array.from({ length: options.peers }, async (_, process) => {
+    const crashCount = countCrashes(options, process);
+    const name = `p${process}`;
     const args = [
       "peer",
       "--manager",
@@ -90,25 +90,27 @@ async function startPeers(
       "--topology",
       options.topology,
       // Pin the region; otherwise the process would get a different one after a restart.
-      ...(crashes === 0 ? [] : ["--region", regionOf(topology, p)]),
+      ...(crashCount === 0 ? [] : ["--region", regionOf(topology, process)]),
       ...(link === null ? [] : ["--link", link]),
     ];
-    await processes.superviseServer(args, crashes, (reason) => {
+    await processes.superviseServer(args, crashCount, (reason) => {
       terminal.error(`${name} can't be restarted: ${reason}`);
     });
     // With --live, the comparison server shows how many have registered.
-    if (!options.live) terminal.progress(`Starting processes: ${++started} of ${options.peers}`);
+    if (!options.live) {
+      terminal.progress(`Starting processes: ${++startedCount} of ${options.peers}`);
+    }
   }));
   terminal.progress("");
 }
 
 /** Returns the sentence that announces the experiment. */
-function describeExperiment({ peers, loss, link }: LocalLab, topology: Topology): string {
-  const used = Array.from(
+function describeExperiment({ peers, loss, link }: LocalLabOptions, topology: Topology): string {
+  const usedRegions = Array.from(
     { length: Math.min(peers, topology.regions.length) },
-    (_, p) => regionOf(topology, p),
+    (_, process) => regionOf(topology, process),
   );
-  const regions = used.length === 1 ? "" : `: ${nameList(used, used.length)}`;
+  const regions = usedRegions.length === 1 ? "" : `: ${nameList(usedRegions, usedRegions.length)}`;
   const override = linkOverride({ link, loss });
   if (peers === 1) return "Starting 1 process on this machine.";
   return `Starting ${peers} processes on this machine, with the ` +

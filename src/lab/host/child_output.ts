@@ -6,10 +6,10 @@ export async function readLines(
   stream: ReadableStream<Uint8Array>,
   onLine: (line: string) => void,
 ): Promise<void> {
-  let rest = "";
+  let partialLine = "";
   for await (const text of stream.pipeThrough(new TextDecoderStream() as Decoder)) {
-    const lines = (rest + text).split("\n");
-    rest = lines.pop()!.slice(-MAX_LINE_LENGTH);
+    const lines = (partialLine + text).split("\n");
+    partialLine = lines.pop()!.slice(-MAX_LINE_LENGTH);
     for (const line of lines) onLine(line);
   }
 }
@@ -22,12 +22,12 @@ export async function findLine<T>(
   stream: ReadableStream<Uint8Array>,
   match: (line: string) => T | null,
 ): Promise<T | null> {
-  const found = Promise.withResolvers<T | null>();
+  const firstMatch = Promise.withResolvers<T | null>();
   void readLines(stream, (line) => {
     const result = match(line);
-    if (result !== null) found.resolve(result);
-  }).then(() => found.resolve(null));
-  return await found.promise;
+    if (result !== null) firstMatch.resolve(result);
+  }).then(() => firstMatch.resolve(null));
+  return await firstMatch.promise;
 }
 
 type Decoder = ReadableWritablePair<string, Uint8Array>;
@@ -41,14 +41,14 @@ export async function collect(stream: ReadableStream<Uint8Array>): Promise<strin
 
 // Deno colours its errors even if stderr isn't a terminal.
 // deno-lint-ignore no-control-regex
-const STYLE = /\x1b\[[\d;]*m/g;
+const ANSI_STYLE_PATTERN = /\x1b\[[\d;]*m/g;
 
 /**
  * Returns the last non-empty line, without the command's name. For a stack trace, returns the line
  * with the error message.
  */
 export function lastLine(text: string): string | null {
-  const lines = text.replaceAll(STYLE, "").split("\n").map((line) => line.trim());
+  const lines = text.replaceAll(ANSI_STYLE_PATTERN, "").split("\n").map((line) => line.trim());
   const line = /^at \S/.test(lines.findLast((line) => line !== "") ?? "")
     ? lines.findLast((line) => line.startsWith("error: ")) ?? ""
     : lines.findLast((line) => line !== "") ?? "";

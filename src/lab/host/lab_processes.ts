@@ -25,7 +25,6 @@ const DRAIN_TIMEOUT_MS: Millis = 30_000;
 /** Exit codes of crashed processes: SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGKILL and SIGSEGV. */
 const CRASH_EXIT_CODES: ReadonlySet<number> = new Set([132, 133, 134, 135, 137, 139]);
 
-/** How much of a process's output has arrived. */
 export type Received = "nothing" | "a part" | "all";
 
 /** Reads the output of a process, and calls `onActivity` whenever data arrives. */
@@ -58,7 +57,7 @@ export interface RunOptions {
 export class LabProcesses {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #children: { readonly child: LabChild; readonly launcher: Launcher }[] = [];
-  #isEnding = false;
+  #isStopping = false;
 
   /** @param environment Variables added to every child's environment. */
   constructor(environment: Readonly<Record<string, string>>) {
@@ -106,16 +105,21 @@ export class LabProcesses {
     const { child } = await this.#startServer(args, launcher);
     if (restarts === 0) return launcher.release?.(child);
     void child.status.then(async () => {
-      if (this.#isEnding) return;
+      if (this.#isStopping) return;
       await this.superviseServer(args, restarts - 1, onFailure, launcher)
-        .catch(({ message }) => this.#isEnding || onFailure(message));
+        .catch(({ message }) => this.#isStopping || onFailure(message));
     });
   }
 
   /** Runs a process to completion with inherited output, and returns its exit code. */
-  async runToEnd(args: readonly string[], run: RunOptions): Promise<number> {
-    const child = this.#spawn(args, run.launcher ?? LOCAL_LAUNCHER, "inherit", run.environment);
-    using _interrupter = new Interrupter(run, child);
+  async runToEnd(args: readonly string[], options: RunOptions): Promise<number> {
+    const child = this.#spawn(
+      args,
+      options.launcher ?? LOCAL_LAUNCHER,
+      "inherit",
+      options.environment,
+    );
+    using _interrupter = new Interrupter(options, child);
     return (await child.status).code;
   }
 
@@ -127,16 +131,16 @@ export class LabProcesses {
   async relayToEnd(
     args: readonly string[],
     reader: OutputReader,
-    run: RunOptions,
+    options: RunOptions,
   ): Promise<number> {
     const {
       launcher = LOCAL_LAUNCHER,
       signal,
       environment,
       drainTimeoutMs = DRAIN_TIMEOUT_MS,
-    } = run;
+    } = options;
     const child = this.#spawn(args, launcher, "piped", environment);
-    using interrupter = new Interrupter(run, child);
+    using interrupter = new Interrupter(options, child);
     const stderr = collect(child.stderr);
     const received = await reader(child.stdout, () => interrupter.extendTimeout()).catch(
       (error) => {
@@ -164,7 +168,7 @@ export class LabProcesses {
 
   /** Stops all running processes gracefully. */
   async end(): Promise<void> {
-    this.#isEnding = true;
+    this.#isStopping = true;
     await Promise.all(
       this.#children.map(async ({ child, launcher }) => {
         launcher.terminate(child);
@@ -175,7 +179,7 @@ export class LabProcesses {
 
   /** Kills all processes in reverse start order, so that none reports the others as missing. */
   kill(): void {
-    this.#isEnding = true;
+    this.#isStopping = true;
     for (const { child } of this.#children.toReversed()) signalChild(child, "SIGKILL");
   }
 
@@ -196,40 +200,40 @@ export class LabProcesses {
  * too long.
  */
 class Interrupter implements Disposable {
-  readonly #run: RunOptions;
+  readonly #options: RunOptions;
   readonly #child: LabChild;
-  readonly #stop = () => {
-    (this.#run.launcher ?? LOCAL_LAUNCHER).interrupt(this.#child);
-    this.#wait();
+  readonly #onAbort = () => {
+    (this.#options.launcher ?? LOCAL_LAUNCHER).interrupt(this.#child);
+    this.#restartTimer();
   };
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Whether the process was killed. */
   hasTimedOut = false;
 
-  constructor(run: RunOptions, child: LabChild) {
-    this.#run = run;
+  constructor(options: RunOptions, child: LabChild) {
+    this.#options = options;
     this.#child = child;
-    void run.enter?.then(() => writeText(child, "\n"));
-    run.signal.addEventListener("abort", this.#stop);
-    if (run.signal.aborted) this.#stop();
+    void options.enter?.then(() => writeText(child, "\n"));
+    options.signal.addEventListener("abort", this.#onAbort);
+    if (options.signal.aborted) this.#onAbort();
   }
 
   /** Restarts the timeout, because the process has produced output. */
   extendTimeout(): void {
-    if (this.#timer !== undefined && !this.hasTimedOut) this.#wait();
+    if (this.#timer !== undefined && !this.hasTimedOut) this.#restartTimer();
   }
 
   [Symbol.dispose](): void {
-    this.#run.signal.removeEventListener("abort", this.#stop);
+    this.#options.signal.removeEventListener("abort", this.#onAbort);
     clearTimeout(this.#timer);
   }
 
-  #wait(): void {
+  #restartTimer(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.hasTimedOut = true;
       signalChild(this.#child, "SIGKILL");
-    }, this.#run.drainTimeoutMs ?? DRAIN_TIMEOUT_MS);
+    }, this.#options.drainTimeoutMs ?? DRAIN_TIMEOUT_MS);
   }
 }
 

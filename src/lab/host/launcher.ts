@@ -54,7 +54,7 @@ function terminate(child: LabChild): void {
   if (Deno.build.os !== "windows") signalChild(child, "SIGCONT");
 }
 
-type Input = Pick<LabChild, "stdin">;
+type HasStdin = Pick<LabChild, "stdin">;
 
 /** Sends a signal to a child process, if it is still running. */
 export function signalChild(child: Pick<LabChild, "kill">, signal: Deno.Signal): void {
@@ -77,23 +77,23 @@ export async function waitOrKill(
 }
 
 /** Writes text to a process's stdin, if it is still running. */
-export async function writeText(child: Input, text: string): Promise<void> {
+export async function writeText(child: HasStdin, text: string): Promise<void> {
   await writeBytes(child, new TextEncoder().encode(text));
 }
 
 /** Writes bytes to a process's stdin, if it is still running. */
-export async function writeBytes(child: Input, bytes: Uint8Array): Promise<void> {
+export async function writeBytes(child: HasStdin, bytes: Uint8Array): Promise<void> {
   await stdinWriter(child).write(bytes).catch(() => {}); // The process has exited.
 }
 
-export async function closeInput(child: Input): Promise<void> {
+export async function closeInput(child: HasStdin): Promise<void> {
   await stdinWriter(child).close().catch(() => {}); // The process has exited, or its stdin is already closed.
 }
 
 /** Several functions may write to the same process, so they share a writer. */
-const writers = new WeakMap<Input, WritableStreamDefaultWriter<Uint8Array>>();
+const writers = new WeakMap<HasStdin, WritableStreamDefaultWriter<Uint8Array>>();
 
-function stdinWriter(child: Input): WritableStreamDefaultWriter<Uint8Array> {
+function stdinWriter(child: HasStdin): WritableStreamDefaultWriter<Uint8Array> {
   const writer = writers.get(child) ?? child.stdin.getWriter();
   writers.set(child, writer);
   return writer;

@@ -18,7 +18,7 @@ export interface Executable {
 }
 
 /** Enough hex digits to distinguish all builds. */
-const SHORT_DIGITS = 16;
+const SHORT_HASH_DIGITS = 16;
 
 const NOEXEC_ERROR =
   "programs can't be run from its home folder (is it mounted with noexec?): use " +
@@ -35,7 +35,7 @@ const ERROR_HINTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** A shell function: `sum FILE` prints the file's SHA-256, using whichever tool is installed. */
-const SUM_FUNCTION = `sum() {
+const SHA256_SHELL_FUNCTION = `sum() {
   { sha256sum "$1" || shasum -a 256 "$1" || openssl dgst -sha256 -r "$1"; } 2>/dev/null |
     cut -c 1-64
 }`;
@@ -49,17 +49,17 @@ export async function readExecutable(path: string): Promise<Executable> {
 
 /** Returns the path at which a host caches the executable. */
 export function remotePath(host: SshHost, { sha256 }: Executable): string {
-  return `${host.home}/.cache/mpcomm/remote/${sha256.slice(0, SHORT_DIGITS)}/mpcomm`;
+  return `${host.home}/.cache/mpcomm/remote/${sha256.slice(0, SHORT_HASH_DIGITS)}/mpcomm`;
 }
 
 /**
  * Returns a script that fails if another user could replace the file between verifying and running
  * it.
  */
-function refuseInsecure(file: string): string {
-  const slash = file.lastIndexOf("/");
+function buildPermissionCheck(file: string): string {
+  const lastSlash = file.lastIndexOf("/");
   return `${SECURE_FOLDER}
-why=$(mpcomm_secure ${commandLine([file.slice(0, slash), file.slice(slash + 1)])})
+why=$(mpcomm_secure ${commandLine([file.slice(0, lastSlash), file.slice(lastSlash + 1)])})
 [ $? -ne 1 ] || { echo "can't keep mpcomm there safely: $why" >&2; exit 1; }`;
 }
 
@@ -73,8 +73,10 @@ export async function isThere(
 ): Promise<boolean> {
   const file = shellQuote(target.file);
   try {
-    const isIntact = `[ -x ${file} ] && [ "$(sum ${file})" = ${sha256} ]`;
-    await host.run(`${refuseInsecure(target.file)}\n${SUM_FUNCTION}\n${isIntact}`);
+    const integrityCheck = `[ -x ${file} ] && [ "$(sum ${file})" = ${sha256} ]`;
+    await host.run(
+      `${buildPermissionCheck(target.file)}\n${SHA256_SHELL_FUNCTION}\n${integrityCheck}`,
+    );
     return true;
   } catch (error) {
     if (host.closeReason !== null) throw error;
@@ -93,7 +95,7 @@ export async function installFromCache(
   const from = shellQuote(cached.file);
   const to = shellQuote(target.file);
   const folder = shellQuote(target.file.slice(0, target.file.lastIndexOf("/")));
-  await host.run(`${refuseInsecure(target.file)}
+  await host.run(`${buildPermissionCheck(target.file)}
 umask 077
 mkdir -p ${folder} && cp ${from} ${to}.new && mv -f ${to}.new ${to}`);
   return true;
@@ -113,8 +115,8 @@ export async function uploadExecutable(
 ): Promise<void> {
   const folder = file.slice(0, file.lastIndexOf("/"));
   await host.run(
-    `${refuseInsecure(file)}
-${SUM_FUNCTION}
+    `${buildPermissionCheck(file)}
+${SHA256_SHELL_FUNCTION}
 umask 077
 folder=${shellQuote(folder)}
 new=$folder/new.${crypto.randomUUID()}
@@ -138,8 +140,8 @@ mv -f "$new" "$folder/mpcomm"`,
  */
 export async function verifyExecutable(host: SshHost, executable: RemoteExecutable): Promise<void> {
   const script = `${execScript(executable, ["--version"])} </dev/null`;
-  const printed = await host.run(script).catch(rethrowWithHint);
-  if (!/^mpcomm \d.*$/m.test(printed)) throw new Error("the copied file is not mpcomm");
+  const output = await host.run(script).catch(rethrowWithHint);
+  if (!/^mpcomm \d.*$/m.test(output)) throw new Error("the copied file is not mpcomm");
 }
 
 /** Rethrows a host's error with a hint for fixing it. */

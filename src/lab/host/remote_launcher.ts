@@ -47,8 +47,8 @@ export function execScript(
   args: readonly string[],
   extraEnvironment: Readonly<Record<string, string>> = {},
 ): string {
-  const variables = Object.entries({ ...extraEnvironment, ...environment }).map((each) =>
-    each.join("=")
+  const variables = Object.entries({ ...extraEnvironment, ...environment }).map((entry) =>
+    entry.join("=")
   );
   return `exec ${commandLine(["env", ...variables, file, ...args])}`;
 }
@@ -63,12 +63,12 @@ export function sshLauncher(
   { file, environment }: RemoteExecutable,
   address: string,
 ): RemoteLauncher {
-  const own = { file, environment: { ...environment, [OWN_HOST_VARIABLE]: address } };
+  const executable = { file, environment: { ...environment, [OWN_HOST_VARIABLE]: address } };
   return {
-    ...own,
-    // The mark separates the login shell's output from mpcomm's.
+    ...executable,
+    // The marker line separates the login shell's output from mpcomm's.
     spawn: (args, extraEnvironment) =>
-      ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(own, args, extraEnvironment)}`),
+      ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(executable, args, extraEnvironment)}`),
     terminate: (child) => void closeInput(child),
     interrupt: forwardInterrupt,
     failure: (code, stderr) => ssh.failure(code, stderr),

@@ -43,7 +43,10 @@ export type Outcome =
 
 /** An update from a host's probe. Paths are identified by index. */
 export interface PathUpdate {
-  /** The outcomes of the probe's own attempts. */
+  /**
+   * The outcomes of the probe's own attempts. The field names are part of the probe's output
+   * format.
+   */
   readonly ends?: readonly (readonly [path: number, outcome: Outcome])[];
   /** The datagrams that the probe received. */
   readonly arrived?: readonly (readonly [path: number, isLarge: boolean])[];

@@ -5,7 +5,7 @@ import type { Outcome, Path, PathUpdate } from "./messages.ts";
 export class PathResults {
   readonly #paths: readonly Path[];
   readonly #outcomes: Outcome[];
-  #settled = 0;
+  #finalCount = 0;
 
   constructor(paths: readonly Path[]) {
     this.#paths = paths;
@@ -14,11 +14,11 @@ export class PathResults {
 
   /** The number of paths whose outcome is final. */
   get settled(): number {
-    return this.#settled;
+    return this.#finalCount;
   }
 
   get isComplete(): boolean {
-    return this.#settled === this.#paths.length;
+    return this.#finalCount === this.#paths.length;
   }
 
   get all(): readonly (readonly [Path, Outcome])[] {
@@ -27,28 +27,32 @@ export class PathResults {
 
   /** Applies a host's update, and returns whether it changed any outcome. */
   apply(host: number, { ends = [], arrived = [] }: PathUpdate): boolean {
-    let isNew = false;
+    let hasChanged = false;
     for (const [path, outcome] of ends) {
-      if (this.#paths[path]?.from === host) isNew = this.#set(path, outcome) || isNew;
+      if (this.#paths[path]?.from === host) {
+        hasChanged = this.#setOutcome(path, outcome) || hasChanged;
+      }
     }
     for (const [path, isLarge] of arrived) {
       if (this.#paths[path] === undefined) continue;
       const isIntendedHost = this.#paths[path].to === host;
-      isNew = this.#set(path, isIntendedHost ? isLarge ? "reached" : "small" : "elsewhere") ||
-        isNew;
+      hasChanged =
+        this.#setOutcome(path, isIntendedHost ? isLarge ? "reached" : "small" : "elsewhere") ||
+        hasChanged;
     }
-    return isNew;
+    return hasChanged;
   }
 
   /**
-   * `reached` is final, but may replace a failure: a datagram can arrive after a failed attempt.
+   * Returns whether the outcome changed. `reached` is final, but may replace a failure: a datagram
+   * can arrive after a failed attempt.
    */
-  #set(path: number, outcome: Outcome): boolean {
-    const before = this.#outcomes[path]!;
-    if (before === outcome || before === "reached") return false;
+  #setOutcome(path: number, outcome: Outcome): boolean {
+    const previous = this.#outcomes[path]!;
+    if (previous === outcome || previous === "reached") return false;
     this.#outcomes[path] = outcome;
-    if (!isProvisional(before)) this.#settled--;
-    if (!isProvisional(outcome)) this.#settled++;
+    if (!isProvisional(previous)) this.#finalCount--;
+    if (!isProvisional(outcome)) this.#finalCount++;
     return true;
   }
 }

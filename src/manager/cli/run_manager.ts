@@ -42,13 +42,13 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   using signals = catchSignals({ terminal });
   const authenticator = await createAuthenticator(options, terminal);
   const host = authenticator.seal === null ? "127.0.0.1" : "0.0.0.0";
-  const wanted = options.listen ?? { host, port: DEFAULT_PORT };
-  const manager = await listen(wanted, {
+  const listenAddress = options.listen ?? { host, port: DEFAULT_PORT };
+  const manager = await listen(listenAddress, {
     authenticator,
-    store: await stateFile(wanted, options, terminal),
+    store: await openStateFile(listenAddress, options, terminal),
     onChange: ({ type, member: { name, udp } }) => {
       terminal.event({ event: "member", change: type, name, address: formatAddress(udp) });
-      terminal.print(`${name} (${formatAddress(udp)}) ${CHANGES[type]}`);
+      terminal.print(`${name} (${formatAddress(udp)}) ${CHANGE_LABELS[type]}`);
     },
   });
   try {
@@ -81,7 +81,7 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
  * Opens the state file. With port 0 there is none by default, since clients can't find the manager
  * after a restart.
  */
-async function stateFile(
+async function openStateFile(
   { host, port }: Address,
   { state, fresh }: ManagerOptions,
   terminal: Terminal,
@@ -121,7 +121,7 @@ async function listen(address: Address, options: ManagerServerOptions): Promise<
   }
 }
 
-const CHANGES = {
+const CHANGE_LABELS = {
   joined: "joined",
   left: "left",
   expired: "stopped responding",
@@ -159,7 +159,7 @@ export async function runManagerList(
       { styleHeader: (text) => terminal.bold(text) },
     ));
   }
-  // Print these on stderr, because scripts count the lines of the list.
+  // Lost members go to stderr, because scripts count the lines of the list on stdout.
   for (const { name, udp } of await listLostInGroups(options.manager, { authenticator })) {
     terminal.warn(`${name} (${formatAddress(udp)}) is silent, but may still be alive`);
   }

@@ -36,8 +36,9 @@ export async function withReachableAddresses(
   if (!isUnspecified(udp.host)) return registrant;
   const host = await findOutwardHost(manager, udp.host.includes(":") ? 6 : 4);
   if (host === null) return registrant;
-  const at = (address: Address) => isUnspecified(address.host) ? { ...address, host } : address;
-  return { ...registrant, udp: at(udp), control: at(control) };
+  const withHost = (address: Address) =>
+    isUnspecified(address.host) ? { ...address, host } : address;
+  return { ...registrant, udp: withHost(udp), control: withHost(control) };
 }
 
 /** Returns the address at which other machines can reach a local manager, or null if they can't. */
@@ -61,8 +62,8 @@ export function unreachableAdvice(
 ): string | null {
   if (isLoopback(host)) {
     if (reachedAt === undefined) return null;
-    const at = formatAddress({ host: reachedAt, port: manager.port });
-    return `others are on other machines, which can't reach ${host}: start this with --manager ${at}`;
+    const managerAddress = formatAddress({ host: reachedAt, port: manager.port });
+    return `others are on other machines, which can't reach ${host}: start this with --manager ${managerAddress}`;
   }
   if (seenAt === undefined || isOwnHost(seenAt) || !isOwnHost(host)) return null;
   return `the manager sees this machine at ${seenAt}, not ${host}: if that is NAT, forward a port, ` +

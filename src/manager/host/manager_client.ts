@@ -40,7 +40,7 @@ export interface RequestOptions {
 }
 
 /** The manager is unreachable or doesn't reply. Retrying may help. */
-class ManagerUnavailable extends Error {}
+class ManagerUnavailableError extends Error {}
 
 /**
  * Sends one request to a manager, and returns the reply.
@@ -64,19 +64,21 @@ export async function askManager(
     const { message, cause } = error;
     throw cause instanceof RejectedError && !(cause instanceof ClosedInHandshake)
       ? error
-      : new ManagerUnavailable(message, { cause });
+      : new ManagerUnavailableError(message, { cause });
   });
-  const where = `The manager at ${formatAddress(manager)}`;
+  const managerLabel = `The manager at ${formatAddress(manager)}`;
   const cancel = () => connection.close();
   signal?.addEventListener("abort", cancel);
   try {
     void connection.send(request);
     const answer = await connection.receive();
     if (answer === undefined) {
-      throw new ManagerUnavailable(`${where} didn't answer (${connection.closeReason})`);
+      throw new ManagerUnavailableError(
+        `${managerLabel} didn't answer (${connection.closeReason})`,
+      );
     }
     const reply = decodeReply(answer, manager);
-    if (reply.type === "error") throw new Error(`${where} refused: ${reply.reason}`);
+    if (reply.type === "error") throw new Error(`${managerLabel} refused: ${reply.reason}`);
     return reply;
   } catch (error) {
     throw signal?.aborted
@@ -111,7 +113,7 @@ export async function retryWhileUnavailable<Result>(
       return await attempt();
     } catch (error) {
       retry?.signal.throwIfAborted();
-      if (retry === undefined || !(error instanceof ManagerUnavailable)) throw error;
+      if (retry === undefined || !(error instanceof ManagerUnavailableError)) throw error;
       if (failures === 1) retry.onWarning(`${error.message}; trying again`);
       await pause(backoffMs(failures), retry.signal);
     }
@@ -138,7 +140,7 @@ export interface MemberList {
 }
 
 /**
- * Lists the registered processes or, with `group`, the possible members of that group of programs.
+ * Lists the registered processes or, with `group`, the possible members of that program group.
  *
  * @throws {Error} like {@linkcode askManager}.
  */
@@ -148,14 +150,14 @@ export async function readList(
 ): Promise<MemberList> {
   const { group } = options;
   const reply = await askManager(manager, { type: "list", ...(group && { group }) }, options);
-  if (reply.type !== "members") throw unexpected(manager, reply);
+  if (reply.type !== "members") throw unexpectedReplyError(manager, reply);
   const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
-  const isComplete = upMs >= COMPLETE_AFTER_MS && !isTruncated;
+  const isComplete = upMs >= LIST_COMPLETE_AFTER_MS && !isTruncated;
   return { members, isComplete, lost, isForGroup: reply.group !== undefined, seenAt };
 }
 
 /**
- * Returns the lost members of all groups of programs in the manager's list.
+ * Returns the lost members of all program groups in the manager's list.
  *
  * @throws {Error} like {@linkcode askManager}.
  */
@@ -163,19 +165,21 @@ export async function listLostInGroups(
   manager: Address,
   options: RequestOptions = {},
 ): Promise<readonly LostMember[]> {
-  const all = await readList(manager, options);
-  const groups = [...all.members, ...all.lost].flatMap(({ name }) => parseGroupName(name) ?? []);
-  const advertised: LostMember[] = [];
+  const fullList = await readList(manager, options);
+  const groups = [...fullList.members, ...fullList.lost].flatMap(({ name }) =>
+    parseGroupName(name) ?? []
+  );
+  const lostMembers: LostMember[] = [];
   for (const group of new Set(groups)) {
     // Only a group's own list has its superseded members.
     const { lost } = await readList(manager, { ...options, group });
-    advertised.push(...lost.filter(({ name }) => parseGroupName(name) === group));
+    lostMembers.push(...lost.filter(({ name }) => parseGroupName(name) === group));
   }
-  return advertised;
+  return lostMembers;
 }
 
 /**
- * Declares members of a group of programs dead. Requires a manager whose list has `isForGroup`.
+ * Declares members of a program group dead. Requires a manager whose list has `isForGroup`.
  *
  * @throws {Error} like {@linkcode askManager}.
  */
@@ -187,16 +191,15 @@ export async function askToForget(
   const reply = await askManager(manager, { type: "forget", ...request }, options);
   const { type } = reply;
   if (type === "forgotten" || type === "heard" || type === "unknown") return type;
-  throw unexpected(manager, reply);
+  throw unexpectedReplyError(manager, reply);
 }
 
 /** The interval for polling whether a process still renews its lease. */
 const RENEWAL_POLL_MS = 250;
 
 /**
- * Makes the manager forget the lost and silent processes called `name` in a group of programs, at
- * an operator's request. If one holds a lease, this waits a few seconds until it renews or is
- * overdue.
+ * Makes the manager forget the lost and silent processes called `name` in a program group, at an
+ * operator's request. If one holds a lease, this waits a few seconds until it renews or is overdue.
  *
  * @returns `heard` if nothing was forgotten because the process renews its lease; `unknown` if the
  * manager lists no such process; `unsupported` if the manager is too old.
@@ -208,14 +211,14 @@ export async function forgetMember(
   name: string,
   options: RequestOptions = {},
 ): Promise<ForgetOutcome | "unsupported"> {
-  const listed = `${group}/${name}`;
-  const since = performance.now();
+  const qualifiedName = `${group}/${name}`;
+  const startedAt = performance.now();
   for (;;) {
-    const waitedMs = performance.now() - since;
+    const waitedMs = performance.now() - startedAt;
     const { members, isForGroup } = await readList(manager, { ...options, group });
     if (!isForGroup) return "unsupported";
-    const outcome = await askToForget(manager, { by: "operator", name: listed }, options);
-    const silentMs = members.find((member) => member.name === listed)?.silentMs ?? Infinity;
+    const outcome = await askToForget(manager, { by: "operator", name: qualifiedName }, options);
+    const silentMs = members.find((member) => member.name === qualifiedName)?.silentMs ?? Infinity;
     if (outcome !== "heard" || silentMs < waitedMs) return outcome;
     await pause(RENEWAL_POLL_MS, options.signal);
   }
@@ -249,16 +252,17 @@ export async function defaultListenAddress(
 ): Promise<Address> {
   const { timeoutMs = 5000, authenticator, retry } = options;
   if (retry !== undefined) {
-    const ask = () => listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
-    await retryWhileUnavailable(ask, retry);
+    const requestList = () =>
+      listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
+    await retryWhileUnavailable(requestList, retry);
   }
   const isPublic = authenticator?.seal && await findOutwardHost(manager, 4) !== null;
-  const here = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
-  if (isLoopback(manager.host)) return here;
+  const localAddress = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
+  if (isLoopback(manager.host)) return localAddress;
   const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
   const { host } = connection.local;
   connection.close();
-  return isLoopback(host) ? here : { host, port: 0 };
+  return isLoopback(host) ? localAddress : { host, port: 0 };
 }
 
 /**
@@ -279,18 +283,19 @@ export type RegistrationState =
  * The delay after the first failure. It doubles each time, with jitter so that a group's retries
  * spread out.
  */
-const RETRY_MS = 250;
+const INITIAL_BACKOFF_MS = 250;
 
 /**
  * The maximum delay, which bounds how long a process is missing from a restarted manager's list.
  */
-const MAX_RETRY_MS = 3000;
+const MAX_BACKOFF_MS = 3000;
 
 /** After this uptime, every process that can reach a manager has registered again. */
-const COMPLETE_AFTER_MS = MAX_RETRY_MS + 500;
+const LIST_COMPLETE_AFTER_MS = MAX_BACKOFF_MS + 500;
 
 function backoffMs(failures: number): number {
-  return Math.min(RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS) * (0.5 + Math.random() / 2);
+  return Math.min(INITIAL_BACKOFF_MS * 2 ** (failures - 1), MAX_BACKOFF_MS) *
+    (0.5 + Math.random() / 2);
 }
 
 export interface RegistrationOptions extends Pick<RequestOptions, "authenticator"> {
@@ -322,15 +327,15 @@ export class Registration {
   /** The registrant with the addresses at which others can currently reach it. */
   #advertised: Registrant;
   readonly #options: RegistrationOptions;
-  readonly #abort = new AbortController();
+  readonly #abortController = new AbortController();
   #state: RegistrationState = { type: "registered" };
   /** The current lease, once one has been granted. */
   #lease: { readonly id: string; readonly leaseMs: number } | undefined;
-  #failures = 0;
+  #consecutiveFailures = 0;
   /** Whether the manager is reached through loopback. */
-  readonly #isBeside: boolean;
-  #hasWarnedHidden = false;
-  #hasExisted: boolean | undefined;
+  readonly #isManagerLocal: boolean;
+  #hasWarnedUnreachable = false;
+  #groupHasExisted: boolean | undefined;
   /**
    * The view to report. After the process leaves a view, that view is kept until it has been
    * reported once.
@@ -341,9 +346,9 @@ export class Registration {
   #isReclaiming = false;
   #isClosing = false;
   /** Cuts short the wait before the next request. */
-  #wake = new AbortController();
-  #renewing: Promise<void> = Promise.resolve();
-  #closed: Promise<void> | undefined;
+  #wakeController = new AbortController();
+  #renewLoopDone: Promise<void> = Promise.resolve();
+  #closePromise: Promise<void> | undefined;
 
   /**
    * Registers a process and keeps it registered: renews after a third of the lease, registers again
@@ -360,7 +365,7 @@ export class Registration {
     const isManagerLocal = await isLocalManager(manager, options.timeoutMs);
     const registration = new Registration(manager, registrant, options, isManagerLocal);
     await registration.#register();
-    registration.#renewing = registration.#renewLoop();
+    registration.#renewLoopDone = registration.#renewLoop();
     return registration;
   }
 
@@ -370,7 +375,7 @@ export class Registration {
     options: RegistrationOptions,
     isManagerLocal: boolean,
   ) {
-    this.#isBeside = isManagerLocal;
+    this.#isManagerLocal = isManagerLocal;
     this.#manager = manager;
     this.#registrant = this.#advertised = registrant;
     this.#options = options;
@@ -380,9 +385,9 @@ export class Registration {
     return this.#state;
   }
 
-  /** Whether the process's group of programs had installed a view before the first registration. */
+  /** Whether the process's program group had installed a view before the first registration. */
   get hasExisted(): boolean {
-    return this.#hasExisted ?? false;
+    return this.#groupHasExisted ?? false;
   }
 
   /** Sends the view now and with every renewal; null means that the process has left its view. */
@@ -390,13 +395,13 @@ export class Registration {
     this.#isInView = view !== null;
     if (view === null) return;
     this.#view = view;
-    this.#wake.abort();
+    this.#wakeController.abort();
   }
 
   /** Registers again after being replaced. */
   reclaim(): void {
     this.#isReclaiming = true;
-    this.#wake.abort();
+    this.#wakeController.abort();
   }
 
   /**
@@ -404,21 +409,21 @@ export class Registration {
    * lease expires.
    */
   close(): Promise<void> {
-    return this.#closed ??= this.#close();
+    return this.#closePromise ??= this.#close();
   }
 
   async #close(): Promise<void> {
     const { closeMs = 1000 } = this.#options;
-    const timer = setTimeout(() => this.#abort.abort(new Error("closed here")), closeMs);
+    const timer = setTimeout(() => this.#abortController.abort(new Error("closed here")), closeMs);
     this.#isClosing = true;
-    this.#wake.abort();
+    this.#wakeController.abort();
     // A pending request may still be granted a lease, which must then be released.
-    await this.#renewing;
+    await this.#renewLoopDone;
     const { name, id } = this.#registrant;
-    // A member of a group of programs is still listed after it was replaced.
+    // A member of a program group stays listed even after it was replaced.
     if (this.#lease !== undefined && (this.#state.type !== "replaced" || id !== undefined)) {
       try {
-        await this.#ask({ type: "deregister", name, lease: this.#lease.id });
+        await this.#requestList({ type: "deregister", name, lease: this.#lease.id });
       } catch {
         // The lease expires by itself.
       }
@@ -428,9 +433,11 @@ export class Registration {
 
   async #renewLoop(): Promise<void> {
     while (!this.#isClosing) {
-      const pauseMs = this.#failures === 0 ? this.#lease!.leaseMs / 3 : backoffMs(this.#failures);
-      await pause(pauseMs, this.#wake.signal);
-      this.#wake = new AbortController();
+      const pauseMs = this.#consecutiveFailures === 0
+        ? this.#lease!.leaseMs / 3
+        : backoffMs(this.#consecutiveFailures);
+      await pause(pauseMs, this.#wakeController.signal);
+      this.#wakeController = new AbortController();
       if (!this.#isClosing) await this.#refresh();
     }
   }
@@ -439,10 +446,10 @@ export class Registration {
     try {
       if (this.#state.type === "replaced") await this.#refreshReplaced(this.#lease!.id);
       else await this.#renew(this.#lease!.id);
-      this.#failures = 0;
+      this.#consecutiveFailures = 0;
     } catch (error) {
-      this.#failures++;
-      if (this.#state.type === "replaced") return; // A replaced process must not register again when the manager is back.
+      this.#consecutiveFailures++;
+      if (this.#state.type === "replaced") return; // A replaced process stays `replaced`, so that it doesn't register again when the manager is back.
       this.#setState({ type: "unreachable", reason: (error as Error).message });
     }
   }
@@ -453,42 +460,46 @@ export class Registration {
       return await this.#register();
     }
     // The lease is invalid, but the report keeps this process and its group listed.
-    if (this.#view !== null) await this.#ask({ type: "renew", name: this.#registrant.name, lease });
+    if (this.#view !== null) {
+      await this.#requestList({ type: "renew", name: this.#registrant.name, lease });
+    }
   }
 
   async #renew(lease: string): Promise<void> {
     // This machine may have moved to another network.
     const hasMoved = this.#advertised !== this.#registrant && !isOwnHost(this.#advertised.udp.host);
     if (hasMoved) return await this.#register();
-    const reply = await this.#ask({ type: "renew", name: this.#registrant.name, lease });
+    const reply = await this.#requestList({ type: "renew", name: this.#registrant.name, lease });
     if (reply.type === "unknown") return await this.#register();
     if (reply.type === "replaced") return this.#setState(reply);
-    if (reply.type !== "renewed") throw unexpected(this.#manager, reply);
+    if (reply.type !== "renewed") throw unexpectedReplyError(this.#manager, reply);
     this.#lease = { id: lease, leaseMs: reply.leaseMs };
     this.#setState({ type: "registered" });
-    this.#warnIfHidden(reply);
+    this.#warnIfUnreachable(reply);
   }
 
   async #register(): Promise<void> {
-    if (this.#isBeside) {
+    if (this.#isManagerLocal) {
       this.#advertised = await withReachableAddresses(this.#registrant, this.#manager);
     }
-    const reply = await this.#ask({ type: "register", ...this.#advertised });
-    if (reply.type !== "registered") throw unexpected(this.#manager, reply);
+    const reply = await this.#requestList({ type: "register", ...this.#advertised });
+    if (reply.type !== "registered") throw unexpectedReplyError(this.#manager, reply);
     this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
-    this.#hasExisted ??= reply.hasExisted ?? false;
+    this.#groupHasExisted ??= reply.hasExisted ?? false;
     this.#isReclaiming = false;
     this.#state = { type: "registered" };
     this.#options.onState?.(this.#state);
-    this.#warnIfHidden(reply);
+    this.#warnIfUnreachable(reply);
   }
 
-  #warnIfHidden(reply: ManagerReply & { type: "registered" | "renewed" }): void {
-    // If the manager is on another machine, the user has been warned already.
-    if (this.#hasWarnedHidden || isLoopback(this.#advertised.udp.host) && !this.#isBeside) return;
+  #warnIfUnreachable(reply: ManagerReply & { type: "registered" | "renewed" }): void {
+    // With a loopback address and a remote manager, the user was already warned at start-up.
+    if (
+      this.#hasWarnedUnreachable || isLoopback(this.#advertised.udp.host) && !this.#isManagerLocal
+    ) return;
     const advice = unreachableAdvice(this.#advertised.udp, this.#manager, reply);
     if (advice === null) return;
-    this.#hasWarnedHidden = true;
+    this.#hasWarnedUnreachable = true;
     this.#options.onHidden?.(advice);
   }
 
@@ -499,13 +510,13 @@ export class Registration {
   }
 
   /** Sends a request, with this process's ID and view attached. */
-  async #ask(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
+  async #requestList(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
     const { timeoutMs = 5000, authenticator } = this.#options;
     const { id } = this.#registrant;
     const view = this.#view;
-    const report: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
-    const options = { timeoutMs, authenticator, signal: this.#abort.signal };
-    const reply = await askManager(this.#manager, { ...request, ...report }, options);
+    const reportView: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
+    const options = { timeoutMs, authenticator, signal: this.#abortController.signal };
+    const reply = await askManager(this.#manager, { ...request, ...reportView }, options);
     if (!this.#isInView && this.#view === view) this.#view = null;
     return reply;
   }
@@ -522,6 +533,6 @@ function decodeReply(answer: unknown, manager: Address): ManagerReply {
   }
 }
 
-function unexpected(manager: Address, reply: ManagerReply): Error {
+function unexpectedReplyError(manager: Address, reply: ManagerReply): Error {
   return new Error(`${formatAddress(manager)} answered ${reply.type} to a different request`);
 }

@@ -32,13 +32,13 @@ export interface ManagerStats extends ServerCounters {
   readonly members: number;
   /** The number of changes of each type. */
   readonly changes: Readonly<Record<MembershipChange["type"], number>>;
-  /** The number of members of groups of programs that are silent, but may be alive. */
+  /** The number of program group members that are silent, but may be alive. */
   readonly lost: number;
   /** Whether the latest attempt to store the groups has failed. */
   readonly isUnsaved: boolean;
 }
 
-/** Durable storage for the manager's groups of programs. */
+/** Durable storage for the manager's program groups. */
 export interface GroupStore {
   /**
    * Called once, after the manager has bound its port.
@@ -87,7 +87,7 @@ export interface ManagerOptions {
 }
 
 /** The source of a request. */
-interface Source {
+interface RequestSource {
   readonly host: string;
   /** Whether the request came from another machine. */
   readonly isRemote: boolean;
@@ -95,18 +95,17 @@ interface Source {
 
 type Request<Type> = Extract<ManagerRequest, { readonly type: Type }>;
 
-/** A listening group manager. */
 export class ManagerServer {
   readonly #leaseMs: number;
   readonly #now: () => number;
-  readonly #since: number;
+  readonly #startedAt: number;
   readonly #onChange: (change: MembershipChange) => void;
   readonly #changes = { joined: 0, left: 0, expired: 0, replaced: 0 };
   readonly #store: GroupStore | undefined;
   #isUnsaved = false;
   #registry!: Registry<Registrant>;
   #server!: TcpServer;
-  #visited: Visited = {};
+  #externalAddress: Visited = {};
   #expiryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /**
@@ -123,7 +122,8 @@ export class ManagerServer {
       authenticator: options.authenticator,
     });
     try {
-      // Only the port's owner may use the store. No request is served before this turn ends.
+      // Load the store only after binding the port, so that two managers never share it. This runs
+      // synchronously, before any request is served.
       manager.#registry = new Registry({
         leaseMs: manager.#leaseMs,
         maxMembers: Math.min(options.maxMembers ?? MAX_MEMBERS, MAX_MEMBERS),
@@ -139,7 +139,7 @@ export class ManagerServer {
   private constructor(options: ManagerOptions) {
     this.#leaseMs = options.leaseMs ?? 10_000;
     this.#now = options.now ?? (() => performance.now());
-    this.#since = this.#now();
+    this.#startedAt = this.#now();
     this.#onChange = (change) => {
       this.#changes[change.type]++;
       options.onChange?.(change);
@@ -195,27 +195,30 @@ export class ManagerServer {
       }
       const { remote, local } = connection;
       const isRemote = remote.host !== local.host && !isLoopback(remote.host);
-      if (isRemote) this.#visited = { reachedAt: local.host };
-      await connection.send(this.#answerDurably(request, { host: remote.host, isRemote }));
+      if (isRemote) this.#externalAddress = { reachedAt: local.host };
+      await connection.send(this.#handleDurably(request, { host: remote.host, isRemote }));
       this.#scheduleExpiry();
     }
   }
 
   /** Handles a request, and persists its changes before the reply is sent. */
-  #answerDurably(request: ManagerRequest, source: Source): ManagerReply {
-    if (this.#store === undefined || request.type === "list") return this.#answer(request, source);
+  #handleDurably(request: ManagerRequest, source: RequestSource): ManagerReply {
+    if (this.#store === undefined || request.type === "list") {
+      return this.#handleRequest(request, source);
+    }
     // Renewals are frequent, and rarely change anything: compare only the member's own group.
     const group = parseGroupName(request.name);
-    const ownPart = () => JSON.stringify(group === null ? null : this.#registry.storedOf(group));
-    const before = ownPart();
-    const reply = this.#answer(request, source);
-    if (request.type === "register" || this.#isUnsaved || ownPart() !== before) {
+    const serializeGroup = () =>
+      JSON.stringify(group === null ? null : this.#registry.storedOf(group));
+    const previousState = serializeGroup();
+    const reply = this.#handleRequest(request, source);
+    if (request.type === "register" || this.#isUnsaved || serializeGroup() !== previousState) {
       this.#isUnsaved = !this.#store.save(this.#registry.stored);
     }
     return reply;
   }
 
-  #answer(request: ManagerRequest, source: Source): ManagerReply {
+  #handleRequest(request: ManagerRequest, source: RequestSource): ManagerReply {
     const now = this.#now();
     this.#expire(now);
     switch (request.type) {
@@ -223,9 +226,9 @@ export class ManagerServer {
         return this.#register(request, source, now);
       case "renew": {
         const state = this.#registry.renew(request.name, request.lease, now);
-        this.#report(request, now);
+        this.#recordView(request, now);
         if (state.type !== "valid") return lost(state);
-        return { type: "renewed", leaseMs: this.#leaseMs, ...this.#visited };
+        return { type: "renewed", leaseMs: this.#leaseMs, ...this.#externalAddress };
       }
       case "deregister":
         return this.#deregister(request, now);
@@ -237,7 +240,7 @@ export class ManagerServer {
     }
   }
 
-  #report({ name, id, view }: Report & { readonly name: string }, now: number): void {
+  #recordView({ name, id, view }: Report & { readonly name: string }, now: number): void {
     if (view !== undefined) this.#registry.report({ name, id }, view, now);
   }
 
@@ -246,48 +249,48 @@ export class ManagerServer {
     // Members and lost processes together must fit in one frame.
     const lost = this.#registry.lost.slice(0, MAX_MEMBERS - members.length)
       .map(({ name, udp }) => ({ name, udp }));
-    const upMs = Math.round(now - this.#since);
+    const upMs = Math.round(now - this.#startedAt);
     return { type: "members", members, upMs, ...(lost.length === 0 ? {} : { lost }) };
   }
 
-  #listGroup(group: string, source: Source, now: number): ManagerReply {
-    const heard = this.members().filter(({ name }) => parseGroupName(name) === group);
+  #listGroup(group: string, source: RequestSource, now: number): ManagerReply {
+    const leaseHolders = this.members().filter(({ name }) => parseGroupName(name) === group);
     const lost = this.#registry.lostIn(group, now).map((process) => lostMember(process, "lost"));
-    const members = heard.slice(0, MAX_GROUP_LISTED);
+    const members = leaseHolders.slice(0, MAX_GROUP_LISTED);
     return {
       type: "members",
       members,
-      upMs: Math.round(now - this.#since),
+      upMs: Math.round(now - this.#startedAt),
       lost: lost.slice(0, MAX_GROUP_LISTED - members.length),
       group,
       seenAt: source.host,
-      isTruncated: heard.length + lost.length > MAX_GROUP_LISTED,
+      isTruncated: leaseHolders.length + lost.length > MAX_GROUP_LISTED,
     };
   }
 
-  #register(request: Request<"register">, source: Source, now: number): ManagerReply {
+  #register(request: Request<"register">, source: RequestSource, now: number): ManagerReply {
     const registrant = toRegistrant(request, source);
     const lease = crypto.randomUUID();
     const group = parseGroupName(registrant.name);
-    const history = group === null ? {} : { hasExisted: this.#registry.hasExisted(group) };
-    const replaced = this.#registry.register(registrant, lease, now);
-    if (replaced === "full") return { type: "error", reason: "The group is full" };
-    this.#report(request, now);
-    for (const member of replaced) this.#onChange({ type: "replaced", member });
+    const existenceField = group === null ? {} : { hasExisted: this.#registry.hasExisted(group) };
+    const replacedMembers = this.#registry.register(registrant, lease, now);
+    if (replacedMembers === "full") return { type: "error", reason: "The group is full" };
+    this.#recordView(request, now);
+    for (const member of replacedMembers) this.#onChange({ type: "replaced", member });
     this.#onChange({ type: "joined", member: registrant });
     const leaseMs = this.#leaseMs;
     return {
       type: "registered",
       lease,
       leaseMs,
-      ...this.#visited,
+      ...this.#externalAddress,
       seenAt: source.host,
-      ...history,
+      ...existenceField,
     };
   }
 
   #deregister(request: Request<"deregister">, now: number): ManagerReply {
-    this.#report(request, now);
+    this.#recordView(request, now);
     const outcome = this.#registry.deregister(request.name, request.lease, now, request.id);
     if (outcome.type !== "valid") return lost(outcome);
     this.#onChange({ type: "left", member: outcome.registrant });
@@ -297,11 +300,13 @@ export class ManagerServer {
   #forget({ name, by, udp, id }: Request<"forget">, now: number): ManagerReply {
     const request = by === "proof" ? udp && { by, name, udp, id } : { by, name };
     if (request === undefined) return { type: "error", reason: "A proof needs the field udp" };
-    const holder = () =>
+    const findLeaseHolder = () =>
       this.#registry.members(now).find(({ registrant }) => registrant.name === name)?.registrant;
-    const member = holder();
+    const member = findLeaseHolder();
     const type = this.#registry.forget(request, now);
-    if (member !== undefined && holder() === undefined) this.#onChange({ type: "expired", member });
+    if (member !== undefined && findLeaseHolder() === undefined) {
+      this.#onChange({ type: "expired", member });
+    }
     return { type };
   }
 
@@ -326,25 +331,26 @@ function lost(state: Exclude<LeaseState<Registrant>, { type: "valid" }>): Manage
   return state.type === "replaced" ? { type: "replaced", by: state.by } : { type: "unknown" };
 }
 
-function toRegistrant(request: Request<"register">, source: Source): Registrant {
-  const { type: _type, view: _view, udp, control, lasting = false, ...rest } = request;
-  // Another machine's loopback address isn't the one that this machine's processes bind.
-  const isElsewhere = source.isRemote && isLoopback(udp.host);
+function toRegistrant(request: Request<"register">, source: RequestSource): Registrant {
+  const { type: _type, view: _view, udp, control, lasting = false, ...fields } = request;
+  // A remote process's loopback address is not an address of this machine, so treat it as
+  // forwarded.
+  const isRemoteLoopback = source.isRemote && isLoopback(udp.host);
   return {
-    ...rest,
-    udp: reachable(udp, source.host),
-    control: reachable(control, source.host),
+    ...fields,
+    udp: replaceWildcard(udp, source.host),
+    control: replaceWildcard(control, source.host),
     lasting,
-    ...(isElsewhere ? { isAddressForwarded: true } : {}),
+    ...(isRemoteLoopback ? { isAddressForwarded: true } : {}),
   };
 }
 
 function withoutDetails(member: Member): Member {
-  const { id: _id, isAddressForwarded: _isForwarded, identity: _identity, ...rest } = member;
-  return rest;
+  const { id: _id, isAddressForwarded: _isForwarded, identity: _identity, ...fields } = member;
+  return fields;
 }
 
 /** Replaces a wildcard host with the request's source host. */
-function reachable(address: Address, observedHost: string): Address {
+function replaceWildcard(address: Address, observedHost: string): Address {
   return isUnspecified(address.host) ? { host: observedHost, port: address.port } : address;
 }

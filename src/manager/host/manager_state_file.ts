@@ -1,6 +1,6 @@
 /**
- * The file in which a manager stores its groups of programs, so that a restarted manager doesn't
- * let a second group start. It is replaced atomically, and only when its contents change.
+ * The file in which a manager stores its program groups, so that a restarted manager doesn't let a
+ * second group start. It is replaced atomically, and only when its contents change.
  */
 
 import { dirname, join } from "node:path";
@@ -43,7 +43,7 @@ export interface Contents {
   readonly groups: readonly StoredGroup[];
 }
 
-const CONTENTS: Check<Contents> = record<Contents>({
+const checkContents: Check<Contents> = record<Contents>({
   format: oneOf([FORMAT]),
   boot: nullable(text(1, 128)),
   groups: array(
@@ -61,8 +61,8 @@ export interface StateFileOptions {
   /** Null if there is no folder for the default file. */
   readonly path: string | null;
   /**
-   * Whether the user chose the file. If so, it is written at start-up, and a failure is fatal. The
-   * default file is only written once there is a group of programs.
+   * Whether the user named the file with `--state`. If so, it is written at start-up, and a failure
+   * is fatal. The default file is only written once there is a program group.
    */
   readonly isChosen: boolean;
   /** Whether to discard the file's contents. */
@@ -75,7 +75,7 @@ export class ManagerStateFile implements GroupStore {
   readonly #options: StateFileOptions;
   #path: string | null;
   /** The groups that are on disk, as JSON. */
-  #saved = "[]";
+  #savedJson = "[]";
   #isFailing = false;
 
   constructor(options: StateFileOptions) {
@@ -84,18 +84,18 @@ export class ManagerStateFile implements GroupStore {
   }
 
   /**
-   * @throws {StateFileError} if the file is damaged, or can't be read, discarded or, if chosen,
-   * written.
+   * @throws {StateFileError} if the file is damaged, can't be read or discarded, or was named
+   * explicitly and can't be written.
    */
   load(): readonly StoredGroup[] {
     const { isChosen, isFresh } = this.#options;
     if (this.#path === null) return [];
     const exists = isFile(this.#path);
-    // Renaming would replace a symbolic link.
+    // Resolve symbolic links, because the atomic rename would replace the link itself.
     if (exists) this.#path = Deno.realPathSync(this.#path);
-    const groups = exists && !isFresh ? dropRebooted(read(this.#path)) : [];
+    const groups = exists && !isFresh ? dropProcessesAfterReboot(readStateFile(this.#path)) : [];
     if (isChosen || (exists && isFresh)) this.#write(groups);
-    this.#saved = JSON.stringify(groups);
+    this.#savedJson = JSON.stringify(groups);
     return groups;
   }
 
@@ -103,7 +103,7 @@ export class ManagerStateFile implements GroupStore {
     const { onWarning } = this.#options;
     const json = JSON.stringify(groups);
     try {
-      if (json !== this.#saved) this.#write(groups);
+      if (json !== this.#savedJson) this.#write(groups);
     } catch (error) {
       if (!this.#isFailing) {
         onWarning(
@@ -114,9 +114,9 @@ export class ManagerStateFile implements GroupStore {
       this.#isFailing = true;
       return false;
     }
-    if (this.#isFailing && json !== this.#saved) onWarning(`${this.#path} is up to date again`);
+    if (this.#isFailing && json !== this.#savedJson) onWarning(`${this.#path} is up to date again`);
     this.#isFailing = false;
-    this.#saved = json;
+    this.#savedJson = json;
     return true;
   }
 
@@ -139,7 +139,7 @@ export class ManagerStateFile implements GroupStore {
  */
 export function parseStateFile(bytes: Uint8Array): Contents {
   const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  return CONTENTS(JSON.parse(json), "contents");
+  return checkContents(JSON.parse(json), "contents");
 }
 
 /**
@@ -157,9 +157,10 @@ export function defaultStatePath({ host, port }: Address): string | null {
 }
 
 function findMacAddress(host: string): string | null {
-  const own = isUnspecified(host) ? externalHosts()[0] : host;
+  const interfaceAddress = isUnspecified(host) ? externalHosts()[0] : host;
   try {
-    const mac = Deno.networkInterfaces().find(({ address }) => address === own)?.mac ?? "";
+    const mac = Deno.networkInterfaces().find(({ address }) => address === interfaceAddress)?.mac ??
+      "";
     return /[1-9a-f]/i.test(mac) ? mac.replaceAll(":", "") : null;
   } catch {
     return null; // Some phones can't list their interfaces.
@@ -186,7 +187,7 @@ function isFile(path: string): boolean {
   return true;
 }
 
-function read(path: string): Contents {
+function readStateFile(path: string): Contents {
   let bytes: Uint8Array;
   try {
     bytes = Deno.statSync(path).size > MAX_FILE_BYTES ? new Uint8Array() : Deno.readFileSync(path);
@@ -207,9 +208,9 @@ function read(path: string): Contents {
 /**
  * After a reboot, drops the processes that had bound a loopback address, since they can't be alive.
  */
-function dropRebooted({ boot, groups }: Contents): readonly StoredGroup[] {
-  const own = ownBoot();
-  if (boot === null || own === null || boot === own) return groups;
+function dropProcessesAfterReboot({ boot, groups }: Contents): readonly StoredGroup[] {
+  const currentBootId = ownBoot();
+  if (boot === null || currentBootId === null || boot === currentBootId) return groups;
   return groups.map((group) => {
     const processes = group.processes
       .filter(({ udp, isAddressForwarded }) => !isLoopback(udp.host) || isAddressForwarded);

@@ -1,5 +1,6 @@
 /**
  * The manager's record of the program groups with one name: the processes that may still be alive.
+ * A program group is a group of `mpcomm member` processes.
  *
  * A process bootstraps a group only if the manager lists no other process that may be in one. So
  * silence alone never removes a process from this record. It is removed only if:
@@ -54,8 +55,8 @@ export interface StoredGroup {
 export const MAX_VIEWS = 4;
 
 /**
- * The maximum number of lost processes, and of departed ones, kept besides the members of those
- * views. The oldest are dropped first; the rest still prevent a bootstrap.
+ * How many lost processes, and how many departed ones, are kept that are in none of the latest
+ * views. The oldest are dropped first; the remaining lost ones still prevent a bootstrap.
  */
 export const MAX_OUTSIDE_VIEWS = 64;
 
@@ -96,7 +97,7 @@ export class GroupRecord {
     return this.#views.length > 0;
   }
 
-  /** Whether no process may be alive. */
+  /** Whether all recorded processes are known to be gone. */
   get isEmpty(): boolean {
     return this.#entries.length === 0;
   }
@@ -125,13 +126,13 @@ export class GroupRecord {
     this.#trim();
   }
 
-  /** The process of this name has renewed its lease, so it may join a group again. */
+  /** Records a renewal. The process is alive, so it no longer counts as excluded. */
   renew(name: string): void {
     const entry = this.#leaseHolder(name);
     if (entry !== undefined) entry.isExcluded = false;
   }
 
-  /** The lease of this name has expired, or another process has taken it. */
+  /** Records that the lease of this name has expired, or that another process has taken it. */
   expireLease(name: string): void {
     const entry = this.#leaseHolder(name);
     if (entry === undefined) return;
@@ -139,15 +140,15 @@ export class GroupRecord {
     if (entry.isExcluded) this.#entries = this.#entries.filter((other) => other !== entry);
   }
 
-  /** The process has exited. */
+  /** Records that the process has exited. */
   remove(process: RecordedProcess): void {
     const matches = (other: RecordedProcess) => isSameProcess(other, process);
     const matchesId = (other: RecordedProcess) => other.id === process.id && matches(other);
     this.#entries = this.#entries.filter((entry) => !matchesId(entry.process));
     // Views contain the member IDs that older releases don't register. An ID distinguishes the
     // process from a restart at the same address.
-    const inViews = this.#views.flatMap(({ members }) => members).find(matches);
-    const { name, udp, id } = inViews ?? process;
+    const viewMember = this.#views.flatMap(({ members }) => members).find(matches);
+    const { name, udp, id } = viewMember ?? process;
     this.#departed = this.#departed.filter((other) => other.id !== id || !matches(other));
     this.#departed.push(id === undefined ? { name, udp } : { name, udp, id });
     this.#trim();
@@ -157,15 +158,20 @@ export class GroupRecord {
    * Records the view that a member reports. Members repeat their reports, which may arrive late.
    */
   report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView): void {
-    const latest = this.#views.find(({ group }) => group === view.group);
-    if (latest !== undefined && view.number < latest.number) return;
-    // A process is in one group at a time, and its former group may have no member left to report
-    // that it has gone.
-    const isOther = ({ name, id }: RecordedProcess) => name !== reporter.name || id !== reporter.id;
+    const latestView = this.#views.find(({ group }) => group === view.group);
+    if (latestView !== undefined && view.number < latestView.number) return;
+    // Remove the reporter from the views of other groups. A process is in one group at a time, and
+    // its former group may have no member left to report the departure.
+    const isNotReporter = ({ name, id }: RecordedProcess) =>
+      name !== reporter.name || id !== reporter.id;
     this.#views = this.#views.map((other) =>
-      other.group === view.group ? other : { ...other, members: other.members.filter(isOther) }
+      other.group === view.group
+        ? other
+        : { ...other, members: other.members.filter(isNotReporter) }
     );
-    if (latest === undefined || view.number > latest.number) this.#install(view, latest);
+    if (latestView === undefined || view.number > latestView.number) {
+      this.#installView(view, latestView);
+    }
     this.#entries = this.#entries.filter((entry) =>
       entry.hasLease || this.#isInView(entry.process)
     );
@@ -173,18 +179,18 @@ export class GroupRecord {
     this.#trim();
   }
 
-  #install(view: ReportedView, previous: ReportedView | undefined): void {
+  #installView(view: ReportedView, previous: ReportedView | undefined): void {
     this.#views = this.#views.filter((other) => other !== previous);
     if (this.#views.length >= MAX_VIEWS) {
-      const ended = this.#views.findIndex(({ members }) =>
-        members.every((member) => includes(this.#departed, member))
+      const endedViewIndex = this.#views.findIndex(({ members }) =>
+        members.every((member) => includesProcess(this.#departed, member))
       );
-      this.#views.splice(Math.max(0, ended), 1);
+      this.#views.splice(Math.max(0, endedViewIndex), 1);
     }
     this.#views.push(view);
     for (const entry of this.#entries) {
       if (this.#isInView(entry.process)) entry.isExcluded = false;
-      else if (includes(previous?.members ?? [], entry.process)) entry.isExcluded = true;
+      else if (includesProcess(previous?.members ?? [], entry.process)) entry.isExcluded = true;
     }
   }
 
@@ -192,7 +198,7 @@ export class GroupRecord {
   #addUnregistered(): void {
     for (const member of this.#views.flatMap(({ members }) => members)) {
       const isKnown = this.#entries.some(({ process }) => isSameProcess(process, member));
-      if (isKnown || includes(this.#departed, member)) continue;
+      if (isKnown || includesProcess(this.#departed, member)) continue;
       const isSuperseded = this.#leaseHolder(member.name) !== undefined;
       const process = isSuperseded ? { ...member, isSuperseded } : member;
       this.#entries.push({ process, hasLease: false, isExcluded: false });
@@ -200,10 +206,10 @@ export class GroupRecord {
   }
 
   #trim(): void {
-    const isOutside = (process: RecordedProcess) => !this.#isInView(process);
-    const lost = this.lost.filter(isOutside).slice(0, -MAX_OUTSIDE_VIEWS);
+    const isNonMember = (process: RecordedProcess) => !this.#isInView(process);
+    const lost = this.lost.filter(isNonMember).slice(0, -MAX_OUTSIDE_VIEWS);
     this.#entries = this.#entries.filter(({ process }) => !lost.includes(process));
-    const departed = this.#departed.filter(isOutside).slice(0, -MAX_OUTSIDE_VIEWS);
+    const departed = this.#departed.filter(isNonMember).slice(0, -MAX_OUTSIDE_VIEWS);
     this.#departed = this.#departed.filter((process) => !departed.includes(process));
   }
 
@@ -212,14 +218,14 @@ export class GroupRecord {
   }
 
   #isInView(process: RecordedProcess): boolean {
-    return this.#views.some(({ members }) => includes(members, process));
+    return this.#views.some(({ members }) => includesProcess(members, process));
   }
 }
 
 /** Returns the `GROUP` of `GROUP/NAME`, or null for the name of a peer or a chat member. */
 export function parseGroupName(name: string): string | null {
-  const end = name.indexOf("/");
-  return end <= 0 ? null : name.slice(0, end);
+  const slashIndex = name.indexOf("/");
+  return slashIndex <= 0 ? null : name.slice(0, slashIndex);
 }
 
 /** Compares IDs, or addresses if either has no ID. */
@@ -240,9 +246,9 @@ export function isSameAddress(a: Address, b: Address): boolean {
 export function hasTakenAddress(later: RecordedProcess, earlier: RecordedProcess): boolean {
   if (!isSameAddress(later.udp, earlier.udp) || isReplacedBy(earlier, later)) return false;
   const { host } = later.udp;
-  const isLiteral = /^[\d.]+$|:/.test(host);
+  const isIpLiteral = /^[\d.]+$|:/.test(host);
   const isForwarded = later.isAddressForwarded ?? !isLoopback(host);
-  return isLiteral && !isForwarded && earlier.isAddressForwarded !== true;
+  return isIpLiteral && !isForwarded && earlier.isAddressForwarded !== true;
 }
 
 /**
@@ -255,6 +261,6 @@ function isReplacedBy(entry: RecordedProcess, registrant: RecordedProcess): bool
     (registrant.id === undefined && isSameAddress(entry.udp, registrant.udp));
 }
 
-function includes(processes: readonly RecordedProcess[], process: RecordedProcess): boolean {
+function includesProcess(processes: readonly RecordedProcess[], process: RecordedProcess): boolean {
   return processes.some((other) => isSameProcess(other, process));
 }

@@ -69,23 +69,20 @@ export type LeaseState<R extends Registrant> =
 interface Entry<R extends Registrant> extends Omit<Registration<R>, "heardAt"> {
   readonly lease: string;
   expiresAt: Millis;
-  /** The leases that this entry replaced, oldest first; at most {@linkcode MAX_REPLACED}. */
+  /** The leases that this entry replaced, oldest first; at most {@linkcode MAX_REPLACED_LEASES}. */
   readonly replaced: readonly string[];
 }
 
-/** The owner of an older replaced lease may register again. */
-const MAX_REPLACED = 64;
+/** Older replaced leases are forgotten, so their owners may register again. */
+const MAX_REPLACED_LEASES = 64;
 
-/**
- * How long a renewal may take. Members renew after a third of the lease, and count as silent if
- * they are later than that by this much.
- */
-const RENEWAL_MS: Millis = 1000;
+/** Members renew after a third of the lease, and count as silent once they are this late. */
+const RENEWAL_GRACE_MS: Millis = 1000;
 
 export interface RegistryOptions {
   /**
-   * A member that hasn't renewed for this long is removed. Short leases reveal a crash early;
-   * long ones forgive a pause, and cost fewer messages.
+   * A member that hasn't renewed for this long is removed. Short leases reveal a crash early; long
+   * ones tolerate pauses, and cost fewer messages.
    */
   readonly leaseMs: Millis;
   /**
@@ -116,7 +113,7 @@ export class Registry<R extends Registrant> {
    */
   readonly #entries = new Map<string, Entry<R>>();
   /** Peers and chat members whose lease has expired, by name, oldest first. */
-  readonly #lost = new Map<string, R>();
+  readonly #expiredByName = new Map<string, R>();
   /** By group name, oldest first; at most `maxMembers`. */
   readonly #groups = new Map<string, GroupRecord>();
 
@@ -140,33 +137,33 @@ export class Registry<R extends Registrant> {
    */
   register(registrant: R, lease: string, now: Millis): readonly R[] | "full" {
     this.expire(now);
-    const conflicting = [...this.#entries.values()].filter((entry) =>
-      conflict(entry.registrant, registrant)
+    const conflictingEntries = [...this.#entries.values()].filter((entry) =>
+      isConflicting(entry.registrant, registrant)
     );
-    if (this.#entries.size - conflicting.length >= this.#maxMembers) return "full";
+    if (this.#entries.size - conflictingEntries.length >= this.#maxMembers) return "full";
     const record = this.#findOrCreateRecord(registrant.name);
     if (record === "full") return "full";
 
-    for (const { registrant: { name } } of conflicting) {
+    for (const { registrant: { name } } of conflictingEntries) {
       this.#entries.delete(name);
       this.#findRecord(name)?.expireLease(name);
     }
-    for (const lost of this.#lost.values()) {
-      if (conflict(lost, registrant)) this.#lost.delete(lost.name);
+    for (const lost of this.#expiredByName.values()) {
+      if (isConflicting(lost, registrant)) this.#expiredByName.delete(lost.name);
     }
     for (const group of this.#groups.values()) {
       for (const lost of group.lost) if (hasTakenAddress(registrant, lost)) group.remove(lost);
     }
     record?.register(registrant);
-    const replaced = conflicting.flatMap((other) => [...other.replaced, other.lease]);
+    const replaced = conflictingEntries.flatMap((other) => [...other.replaced, other.lease]);
     this.#entries.set(registrant.name, {
       registrant,
       registeredAt: now,
       lease,
       expiresAt: now + this.#leaseMs,
-      replaced: replaced.slice(-MAX_REPLACED),
+      replaced: replaced.slice(-MAX_REPLACED_LEASES),
     });
-    return conflicting.map((other) => other.registrant);
+    return conflictingEntries.map((other) => other.registrant);
   }
 
   /** Extends the lease to `now + leaseMs` if it is valid. */
@@ -186,14 +183,14 @@ export class Registry<R extends Registrant> {
   report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView, now: Millis): void {
     this.expire(now);
     const record = this.#findOrCreateRecord(reporter.name);
-    // The reporter's registration fails for the same reason, and gets the error.
+    // No error is needed here: the reporter's registration also fails, and reports it.
     if (record === "full") return;
     const group = parseGroupName(reporter.name);
     const members = view.members.filter(({ name }) => parseGroupName(name) === group);
     record?.report(reporter, { ...view, members });
   }
 
-  /** Removes the member if the lease is valid. With its `id`, it is also removed if it is lost. */
+  /** Removes the member if the lease is valid. If `id` is given, a lost member is removed too. */
   deregister(name: string, lease: string, now: Millis, id?: number): LeaseState<R> {
     this.expire(now);
     const entry = this.#entries.get(name);
@@ -216,14 +213,14 @@ export class Registry<R extends Registrant> {
     this.expire(now);
     const record = this.#findRecord(request.name);
     if (record === undefined) return "unknown";
-    const dead = record.lost.filter((process) => matchesRequest(process, request));
+    const deadProcesses = record.lost.filter((process) => matchesRequest(process, request));
     const entry = this.#entries.get(request.name);
     if (entry !== undefined && this.#mayForget(entry, request, now)) {
       this.#entries.delete(request.name);
-      dead.push(entry.registrant);
+      deadProcesses.push(entry.registrant);
     }
-    for (const process of dead) record.remove(process);
-    if (dead.length > 0) return "forgotten";
+    for (const process of deadProcesses) record.remove(process);
+    if (deadProcesses.length > 0) return "forgotten";
     return entry !== undefined && request.by === "operator" ? "heard" : "unknown";
   }
 
@@ -241,8 +238,11 @@ export class Registry<R extends Registrant> {
    * The processes whose lease has expired and that haven't been replaced. They may still be alive.
    */
   get lost(): readonly RecordedProcess[] {
-    const inGroups = [...this.#groups.values()].flatMap(({ lost }) => lost);
-    return [...inGroups.filter(({ isSuperseded }) => !isSuperseded), ...this.#lost.values()];
+    const lostGroupMembers = [...this.#groups.values()].flatMap(({ lost }) => lost);
+    return [
+      ...lostGroupMembers.filter(({ isSuperseded }) => !isSuperseded),
+      ...this.#expiredByName.values(),
+    ];
   }
 
   /**
@@ -294,16 +294,18 @@ export class Registry<R extends Registrant> {
     const { name } = registrant;
     const record = this.#findRecord(name);
     if (record !== undefined) return record.expireLease(name);
-    this.#lost.delete(name);
-    this.#lost.set(name, registrant);
-    if (this.#lost.size > this.#maxMembers) this.#lost.delete([...this.#lost.keys()][0]!);
+    this.#expiredByName.delete(name);
+    this.#expiredByName.set(name, registrant);
+    if (this.#expiredByName.size > this.#maxMembers) {
+      this.#expiredByName.delete([...this.#expiredByName.keys()][0]!);
+    }
   }
 
   /** Whether the request applies to a process that still holds its lease. */
   #mayForget({ registrant, expiresAt }: Entry<R>, request: ForgetRequest, now: Millis): boolean {
     if (request.by === "proof") return matchesRequest(registrant, request);
     const silentMs = now - (expiresAt - this.#leaseMs);
-    return request.by === "operator" && silentMs > this.#leaseMs / 3 + RENEWAL_MS;
+    return request.by === "operator" && silentMs > this.#leaseMs / 3 + RENEWAL_GRACE_MS;
   }
 
   /** Returns the record of this process's program group, if there is one. */
@@ -320,9 +322,9 @@ export class Registry<R extends Registrant> {
     const group = parseGroupName(name);
     if (group === null || this.#groups.has(group)) return this.#findRecord(name);
     if (this.#groups.size >= this.#maxMembers) {
-      const ended = [...this.#groups].find(([, record]) => record.isEmpty);
-      if (ended === undefined) return "full";
-      this.#groups.delete(ended[0]);
+      const emptyGroup = [...this.#groups].find(([, record]) => record.isEmpty);
+      if (emptyGroup === undefined) return "full";
+      this.#groups.delete(emptyGroup[0]);
     }
     const record = new GroupRecord({ name: group, processes: [], views: [], departed: [] });
     this.#groups.set(group, record);
@@ -337,7 +339,7 @@ export class Registry<R extends Registrant> {
   }
 }
 
-function conflict(a: Registrant, b: Registrant): boolean {
+function isConflicting(a: Registrant, b: Registrant): boolean {
   return a.name === b.name || isSameAddress(a.udp, b.udp) || isSameAddress(a.control, b.control);
 }
 

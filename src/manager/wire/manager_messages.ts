@@ -62,7 +62,8 @@ export interface Registrant extends ProcessDetails {
   /** Its region in a topology, or null. */
   readonly region: string | null;
   /**
-   * Whether the process supports view changes. Older processes omit it, and older managers drop it.
+   * Whether the process supports view changes; the name is part of the wire format. Older processes
+   * omit it, and older managers drop it.
    */
   readonly lasting?: boolean | undefined;
 }
@@ -87,8 +88,8 @@ export interface LostMember extends Pick<Registrant, "name" | "udp">, ProcessDet
 }
 
 /**
- * The fields that a program group member adds to its requests. They count even if the lease is
- * invalid.
+ * The fields that a program group member adds to its requests. The manager records them even if the
+ * lease is invalid.
  */
 export interface Report {
   /** The sender's member ID. */
@@ -153,8 +154,8 @@ export type ManagerReply =
   /** The process wasn't forgotten, because it is renewing its lease. */
   | { readonly type: "heard" }
   /**
-   * The process `by` has since taken the name or an address. Registering again would take it back,
-   * and so on forever, so an operator has to resolve it.
+   * The process `by` has since taken the name or an address. If the replaced process registered
+   * again, the two would evict each other forever, so an operator has to resolve it.
    */
   | { readonly type: "replaced"; readonly by: string }
   /** The members, in order of registration. */

@@ -21,22 +21,22 @@ const MIN_UTILIZATION = 0.85;
 const MAX_LOSS_RATE = 0.01;
 
 /** The full rate must be reached within this many round trips or this time, whichever is longer. */
-const START_ROUND_TRIPS = 15;
-const START_MS: Millis = 1000;
+const MAX_STARTUP_ROUND_TRIPS = 15;
+const MAX_STARTUP_MS: Millis = 1000;
 
 /**
  * The median queueing delay must stay below the largest of: this share of the round trip, this
  * time, and the time for this many packets.
  */
-const QUEUE_SHARE = 1 / 4;
-const QUEUE_MS: Millis = 10;
-const QUEUE_PACKETS = 5;
+const MAX_QUEUE_RTT_SHARE = 1 / 4;
+const MAX_QUEUE_MS: Millis = 10;
+const MAX_QUEUE_PACKETS = 5;
 
-/** The share with jitter, which lets bursts arrive faster than the path's rate. */
-const QUEUE_SHARE_IF_JITTERY = 1;
+/** Jitter lets bursts arrive faster than the path's rate, so it needs a higher limit. */
+const MAX_QUEUE_RTT_SHARE_WITH_JITTER = 1;
 
 /** The minimum share of each of two competing flows. */
-const MIN_SHARE = 1 / 3;
+const MIN_FAIR_SHARE = 1 / 3;
 
 /**
  * Fairness to TCP is only required without random loss, and with a buffer of one to this many
@@ -51,18 +51,18 @@ const MIN_FAIRNESS_RUN_MS: Millis = 60_000;
  * After a cut, the rate must recover within this many round trips or this time, whichever is
  * longer.
  */
-const RECOVERY_ROUND_TRIPS = 10;
-const RECOVERY_MS: Millis = 3000;
+const MAX_RECOVERY_ROUND_TRIPS = 10;
+const MAX_RECOVERY_MS: Millis = 3000;
 
 /** The tolerances for the group's reported rate (relative) and round-trip time (absolute). */
 const RATE_TOLERANCE = 0.25;
 const RTT_TOLERANCE_MS: Millis = 10;
 
 /** The maximum share of datagrams dropped by a full receiver. */
-const MAX_DROPPED = 0.01;
+const MAX_DROP_RATE = 0.01;
 
 /** The maximum share of duplicate datagrams. */
-const MAX_DUPLICATES = 0.02;
+const MAX_DUPLICATE_RATE = 0.02;
 
 /** Returns all violations in a path simulation. */
 export function checkPath(options: PathOptions, measures: PathMeasures): FoundViolation[] {
@@ -79,64 +79,72 @@ export function checkPath(options: PathOptions, measures: PathMeasures): FoundVi
     estimate: reported,
   } = measures;
   const roundTripMs = 2 * delayMs;
-  const found: FoundViolation[] = [];
-  const demand = (property: string, holds: boolean, witness: string) => {
-    if (!holds) found.push({ property, witness });
+  const violations: FoundViolation[] = [];
+  const expect = (property: string, holds: boolean, witness: string) => {
+    if (!holds) violations.push({ property, witness });
   };
   const isTcp = beside === "tcp";
-  // A slow receiver, not the path, limits the rate.
-  if (lossRate <= MAX_LOSS_RATE && rounded(busy) < MIN_UTILIZATION) {
-    const all = rounded(used + usedByOther);
-    const what = beside === "nothing" ? "was used" : "was used by both flows together";
-    demand(
+  // Skipped if the receiver is too busy: then the receiver limits the rate, not the path.
+  if (lossRate <= MAX_LOSS_RATE && roundShare(busy) < MIN_UTILIZATION) {
+    const utilization = roundShare(used + usedByOther);
+    const usagePhrase = beside === "nothing" ? "was used" : "was used by both flows together";
+    expect(
       "rate",
-      all >= MIN_UTILIZATION,
-      `${percent(all)} of the rate ${what}, not ${percent(MIN_UTILIZATION)}`,
+      utilization >= MIN_UTILIZATION,
+      `${formatShare(utilization)} of the rate ${usagePhrase}, not ${formatShare(MIN_UTILIZATION)}`,
     );
-    const startMs = Math.max(START_MS, START_ROUND_TRIPS * roundTripMs);
-    demand("start", reachedMs <= startMs, `the rate was ${within(reachedMs, startMs, "reached")}`);
+    const startupLimitMs = Math.max(MAX_STARTUP_MS, MAX_STARTUP_ROUND_TRIPS * roundTripMs);
+    expect(
+      "start",
+      reachedMs <= startupLimitMs,
+      `the rate was ${describeDeadline(reachedMs, startupLimitMs, "reached")}`,
+    );
   }
-  // Two flows that probe for bandwidth at the same time keep the queue filled.
+  // Skipped with a competing flow: two flows that probe for bandwidth keep the queue filled.
   if (beside === "nothing") {
     const limitMs = queueLimitMs(options);
     const median = formatMs(queueMs.median);
-    demand(
+    expect(
       "queue",
       queueMs.median <= limitMs,
       `half of the time, datagrams had to wait for ${median} or longer, not ${formatMs(limitMs)}`,
     );
   }
   const bufferBdp = queueSizeBytes(options) / bandwidthDelayBytes(options);
-  const isFair = lossRate === 0 && bufferBdp >= 1 && bufferBdp <= MAX_BUFFER_BDP &&
+  const requiresTcpFairness = lossRate === 0 && bufferBdp >= 1 && bufferBdp <= MAX_BUFFER_BDP &&
     options.durationMs >= MIN_FAIRNESS_RUN_MS;
-  if (beside === "group" || (isTcp && isFair)) {
-    const share = rounded(used / (used + usedByOther));
-    const other = isTcp ? "TCP connection" : "other group";
-    demand(
+  if (beside === "group" || (isTcp && requiresTcpFairness)) {
+    const share = roundShare(used / (used + usedByOther));
+    const competitor = isTcp ? "TCP connection" : "other group";
+    expect(
       "share",
-      share >= MIN_SHARE && share <= 1 - MIN_SHARE,
-      `the group got ${percent(share)}, and the ${other} ${percent(1 - share)}, not a third each`,
+      share >= MIN_FAIR_SHARE && share <= 1 - MIN_FAIR_SHARE,
+      `the group got ${formatShare(share)}, and the ${competitor} ${
+        formatShare(1 - share)
+      }, not a third each`,
     );
   }
-  demand(
+  expect(
     "receiver",
-    rounded(dropped) <= MAX_DROPPED,
-    `${percent(dropped)} of the datagrams were dropped at the second process, not ` +
-      `${percent(MAX_DROPPED)}`,
+    roundShare(dropped) <= MAX_DROP_RATE,
+    `${formatShare(dropped)} of the datagrams were dropped at the second process, not ` +
+      `${formatShare(MAX_DROP_RATE)}`,
   );
-  demand(
+  expect(
     "repeats",
-    rounded(repeated) <= MAX_DUPLICATES,
-    `${percent(repeated)} of the datagrams were duplicates, not ${percent(MAX_DUPLICATES)}`,
+    roundShare(repeated) <= MAX_DUPLICATE_RATE,
+    `${formatShare(repeated)} of the datagrams were duplicates, not ${
+      formatShare(MAX_DUPLICATE_RATE)
+    }`,
   );
   if (recoveredMs !== null) {
-    const limitMs = Math.max(RECOVERY_MS, RECOVERY_ROUND_TRIPS * roundTripMs);
-    const text = within(recoveredMs, limitMs, "as before the cut");
-    demand("recovery", recoveredMs <= limitMs, `the speed was ${text}`);
+    const limitMs = Math.max(MAX_RECOVERY_MS, MAX_RECOVERY_ROUND_TRIPS * roundTripMs);
+    const text = describeDeadline(recoveredMs, limitMs, "as before the cut");
+    expect("recovery", recoveredMs <= limitMs, `the speed was ${text}`);
   }
   const misreport = reported === null ? "nothing" : findMisreport(options, measures, reported);
-  demand("status", misreport === null, `the group misreports its path: ${misreport}`);
-  return found;
+  expect("status", misreport === null, `the group misreports its path: ${misreport}`);
+  return violations;
 }
 
 /**
@@ -149,48 +157,48 @@ function findMisreport(
 ): string | null {
   const { roundTripMs } = reported;
   if (roundTripMs === null) return "nothing is known about the path: no reply has arrived";
-  const longestMs = 2 * delayMs + busyMs + RTT_TOLERANCE_MS;
-  const isAlone = beside === "nothing";
+  const maxRoundTripMs = 2 * delayMs + busyMs + RTT_TOLERANCE_MS;
+  const isOnlyFlow = beside === "nothing";
   // A competing flow can keep the queue filled all the time.
-  if (roundTripMs < 2 * (delayMs - jitterMs) || (isAlone && roundTripMs > longestMs)) {
+  if (roundTripMs < 2 * (delayMs - jitterMs) || (isOnlyFlow && roundTripMs > maxRoundTripMs)) {
     return `its round trip takes ${formatMs(roundTripMs)}, though it is ${formatMs(2 * delayMs)}`;
   }
   const { datagramBytes, limitedBy } = reported;
   if (datagramBytes < 1232 || datagramBytes + HEADER_BYTES > mtuBytes) {
     return `datagrams have ${datagramBytes} bytes there, though packets may have ${mtuBytes}`;
   }
-  // Most of a slow receiver's traffic isn't the measured stream.
+  // Skipped for a slow receiver, since most of its traffic isn't the measured stream.
   if (busyMs === 0 && Math.abs(reported.bytesPerSecond - rate) > RATE_TOLERANCE * rate) {
     return `${formatBitRate(reported.bytesPerSecond)} arrive, though it is ${formatBitRate(rate)}`;
   }
   // Over a long path, a slow receiver looks like a slow path.
-  const isFull = isAlone && Math.max(used, busy) >= MIN_UTILIZATION;
-  return isFull && limitedBy === "sender"
+  const isSaturated = isOnlyFlow && Math.max(used, busy) >= MIN_UTILIZATION;
+  return isSaturated && limitedBy === "sender"
     ? "the sender limits it, though it sends all it may"
     : null;
 }
 
 function queueLimitMs({ delayMs, jitterMs, mtuBytes, bytesPerSecond }: PathOptions): Millis {
-  const share = jitterMs > 0 ? QUEUE_SHARE_IF_JITTERY : QUEUE_SHARE;
-  const packetsMs = QUEUE_PACKETS * mtuBytes / bytesPerSecond * 1000;
-  return Math.max(QUEUE_MS, packetsMs, share * 2 * delayMs);
+  const share = jitterMs > 0 ? MAX_QUEUE_RTT_SHARE_WITH_JITTER : MAX_QUEUE_RTT_SHARE;
+  const packetsMs = MAX_QUEUE_PACKETS * mtuBytes / bytesPerSecond * 1000;
+  return Math.max(MAX_QUEUE_MS, packetsMs, share * 2 * delayMs);
 }
 
-function within(ms: Millis, limitMs: Millis, what: string): string {
+function describeDeadline(ms: Millis, limitMs: Millis, eventPhrase: string): string {
   return ms === Infinity
-    ? `never ${what}`
-    : `${what} after ${formatMs(ms)}, not within ${formatMs(limitMs)}`;
+    ? `never ${eventPhrase}`
+    : `${eventPhrase} after ${formatMs(ms)}, not within ${formatMs(limitMs)}`;
 }
 
 function formatMs(ms: Millis): string {
   return formatDuration(Math.round(10 * ms) / 10);
 }
 
-function percent(share: number): string {
-  return formatPercentage(rounded(share));
+function formatShare(share: number): string {
+  return formatPercentage(roundShare(share));
 }
 
 /** Rounds to the printed precision. */
-function rounded(share: number): number {
+function roundShare(share: number): number {
   return Math.round(1000 * share) / 1000;
 }

@@ -16,14 +16,14 @@ import type {
 } from "../simulator/order_simulation_options.ts";
 
 /**
- * Checks a run against the demanded properties. Liveness, the Paxos invariants, the absence of
+ * Checks a run against the required properties. Liveness, the Paxos invariants, the absence of
  * defects and Lamport's clock condition are always checked; every protocol with a Lamport clock
  * promises the last.
  */
 export function checkSimulation(
   order: string,
   result: OrderSimulationResult,
-  demanded: readonly Property[] = promised(order),
+  requiredProperties: readonly Property[] = promised(order),
 ): SimulationVerdict {
   const { verdicts } = checkRun(result.run, { order });
   const violations: FoundViolation[] = [];
@@ -31,18 +31,24 @@ export function checkSimulation(
   for (const property of [...REPORTED_PROPERTIES, "views", "clock"] as const) {
     const { outcome, witness } = verdicts[property];
     if (outcome !== "violated") continue;
-    const isDemanded = property === "clock" || demanded.includes(property);
-    (isDemanded ? violations : notDemanded).push({ property, witness: witness!.sentence });
+    const isRequired = property === "clock" || requiredProperties.includes(property);
+    (isRequired ? violations : notDemanded).push({ property, witness: witness!.sentence });
   }
-  const broken = findPaxosViolation(result.ballots);
-  if (broken !== null) violations.push({ property: "paxos", witness: broken });
-  const [unfinished, ...others] = result.stuck;
+  const paxosViolation = findPaxosViolation(result.ballots);
+  if (paxosViolation !== null) violations.push({ property: "paxos", witness: paxosViolation });
+  const [unfinished, ...otherUnfinished] = result.stuck;
   if (unfinished !== undefined) {
-    const witness = describe(unfinished) + alsoStuck(others);
+    const witness = describeUnfinished(unfinished) + describeOtherUnfinished(otherUnfinished);
     violations.push({ property: "liveness", witness });
   }
-  const late = checkPace(result.run, result.pace, demanded.includes("agreement"));
-  if (late !== null) violations.push({ property: "pace", witness: late.sentence });
+  const latencyViolation = checkPace(
+    result.run,
+    result.pace,
+    requiredProperties.includes("agreement"),
+  );
+  if (latencyViolation !== null) {
+    violations.push({ property: "pace", witness: latencyViolation.sentence });
+  }
   if (result.defects.length > 0) {
     violations.push({ property: "defect", witness: result.defects.join("; ") });
   }
@@ -57,15 +63,15 @@ export function findViolations(
   return checkSimulation(order, result).violations;
 }
 
-function describe({ process, state, waitingFor }: UnfinishedProcess): string {
-  const what = waitingFor.length === 0
+function describeUnfinished({ process, state, waitingFor }: UnfinishedProcess): string {
+  const waitPhrase = waitingFor.length === 0
     ? "isn't waiting for anybody"
     : `is waiting for process ${waitingFor.join(", ")}`;
   return `process ${process} didn't finish in time after the network had healed: its state is ` +
-    `"${state}", and it ${what}`;
+    `"${state}", and it ${waitPhrase}`;
 }
 
-function alsoStuck(others: readonly UnfinishedProcess[]): string {
-  if (others.length === 0) return "";
-  return `; nor did process ${others.map(({ process }) => process).join(", ")}`;
+function describeOtherUnfinished(otherUnfinished: readonly UnfinishedProcess[]): string {
+  if (otherUnfinished.length === 0) return "";
+  return `; nor did process ${otherUnfinished.map(({ process }) => process).join(", ")}`;
 }

@@ -67,11 +67,11 @@ export function faultListOption<T extends PlannedFault>(
   value: ValueParser<"sync", readonly T[]>,
   description: string,
 ) {
-  const each = option(name, value, { description: [text(description)] });
-  const timeOf = (fault: T) => "atMs" in fault ? fault.atMs : fault.fromMs;
+  const singleOption = option(name, value, { description: [text(description)] });
+  const getStartMs = (fault: T) => "atMs" in fault ? fault.atMs : fault.fromMs;
   return map(
-    multiple(each),
-    (lists): readonly T[] => lists.flat().sort((a, b) => timeOf(a) - timeOf(b)),
+    multiple(singleOption),
+    (lists): readonly T[] => lists.flat().sort((a, b) => getStartMs(a) - getStartMs(b)),
   );
 }
 
@@ -94,7 +94,7 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
   if (option === null) return;
   const { order, log, interval, messages, timeoutMs } = run;
   if (order?.includes("none")) {
-    throw new UsageError(`${option}: with the order none, members never change: use the others`);
+    throw new UsageError(`${option}: with the order none, members never change: use another order`);
   }
   if (log === "none") {
     throw new UsageError(
@@ -106,11 +106,11 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
   }
   const neededMs = plannedMs(run, run.failureTimeoutMs);
   if (neededMs >= timeoutMs) {
-    const over = formatDuration(timeoutMs);
-    const needed = formatDuration(neededMs);
+    const timeoutText = formatDuration(timeoutMs);
+    const neededText = formatDuration(neededMs);
     throw new UsageError(
-      `--timeout: the run would stop after ${over}, before all planned faults are over: allow ` +
-        `more than ${needed}`,
+      `--timeout: the run would stop after ${timeoutText}, before all planned faults are over: allow ` +
+        `more than ${neededText}`,
     );
   }
   if (peers !== undefined) checkPlanFits(run, peers);
@@ -140,7 +140,7 @@ export function checkPlanFits(plan: FaultPlan, peers: number): void {
 /** Returns the first option that plans a fault, or null if there is no fault. */
 export function firstFaultOption(plan: FaultPlan): string | null {
   const kinds = Object.keys(PLAN_OPTIONS) as (keyof FaultPlan)[];
-  const kind = kinds.find((each) => plan[each].length > 0);
+  const kind = kinds.find((candidate) => plan[candidate].length > 0);
   return kind === undefined ? null : PLAN_OPTIONS[kind];
 }
 

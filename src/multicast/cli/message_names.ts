@@ -3,34 +3,33 @@
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 
 /** Matches a sender, as the logs name it, and a sequence number. */
-const NAME = /(?<!\S)([^\s:]+):(\d+)(?=[\s.,]|$)/;
+const MESSAGE_ID_PATTERN = /(?<!\S)([^\s:]+):(\d+)(?=[\s.,]|$)/;
 
 /** The terminals on which the notation has been explained. */
-const explainedOn = new WeakSet<Terminal>();
+const terminalsWithExplanation = new WeakSet<Terminal>();
 
 /**
- * Explains the first message name in the texts, without a full stop. Returns null if there is no
- * name.
+ * Explains the first message ID in the texts, without a full stop. Returns null if they have none.
  */
 export function explainName(...texts: readonly string[]): string | null {
   for (const text of texts) {
-    const [name, sender, seq] = NAME.exec(text) ?? [];
-    if (name === undefined) continue;
-    const from = /^\d+$/.test(sender!) ? `process ${sender}` : sender;
-    return `${name} is message ${seq} of ${from}`;
+    const [messageId, sender, seq] = MESSAGE_ID_PATTERN.exec(text) ?? [];
+    if (messageId === undefined) continue;
+    const senderLabel = /^\d+$/.test(sender!) ? `process ${sender}` : sender;
+    return `${messageId} is message ${seq} of ${senderLabel}`;
   }
   return null;
 }
 
 /**
- * Prints the explanation once, after the first text that has a name. Only attended terminals get
- * it, because it isn't part of the results.
+ * Prints the explanation once, after the first text that has a message ID. It isn't part of the
+ * results, so it is only printed if stderr is a terminal.
  */
 export function explainNameOnce(text: string, terminal: Terminal): void {
-  const explained = explainedOn.has(terminal) || !terminal.isStderrTerminal
+  const explanation = terminalsWithExplanation.has(terminal) || !terminal.isStderrTerminal
     ? null
     : explainName(text);
-  if (explained === null) return;
-  explainedOn.add(terminal);
-  terminal.notice(`(${explained}.)`);
+  if (explanation === null) return;
+  terminalsWithExplanation.add(terminal);
+  terminal.notice(`(${explanation}.)`);
 }

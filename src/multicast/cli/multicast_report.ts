@@ -26,7 +26,7 @@ import { explainName } from "./message_names.ts";
 import type { RunResult } from "./run_verdicts.ts";
 
 /** The maximum number of processes named in one sentence. */
-const MAX_NAMED = 5;
+const MAX_NAMED_PROCESSES = 5;
 /** Timestamps from one machine never differ by more than this. */
 const CLOCK_TOLERANCE_MS = 1;
 
@@ -49,42 +49,41 @@ export function reportRun(run: ReportableRun): Promise<OrderReport> {
 }
 
 /**
- * Combines runs into one report.
+ * Combines runs into one report. `isPlanned` says whether the intended number of messages is known.
  *
  * @param linksOrigin The source of the link delays; null if they aren't known.
- * @param more `isPlanned`: whether the intended number of messages is known.
  */
 export function multicastReport(
   runs: readonly OrderReport[],
-  made: Provenance,
+  provenance: Provenance,
   linksOrigin: string | null = null,
   { isPlanned = true }: { readonly isPlanned?: boolean } = {},
 ): ReportData {
-  const orders = withCommonFloor(runs, linksOrigin);
-  const events = orders.map(({ event }) => event);
-  const cutShort = orders.filter((order) =>
-    order.problems?.includes(CUT_SHORT) ||
-    (isUnfinished(order) && order.event.properties.total !== "violated")
+  const runReports = withCommonFloor(runs, linksOrigin);
+  const summaries = runReports.map(({ event }) => event);
+  const interruptedRuns = runReports.filter((runReport) =>
+    runReport.problems?.includes(CUT_SHORT) ||
+    (isUnfinished(runReport) && runReport.event.properties.total !== "violated")
   );
   const facts = linksOrigin === null ? [] : [["One-way delays", linksOrigin] as const];
   return {
     format: REPORT_FORMAT,
-    title: commonTitle(orders, isPlanned),
-    provenance: { ...made, facts: [...made.facts, ...facts] },
+    title: commonTitle(runReports, isPlanned),
+    provenance: { ...provenance, facts: [...provenance.facts, ...facts] },
     summary: [
-      ...summarizeRuns(events, new Set(cutShort.map(({ event }) => event))),
-      ...orders.flatMap((order) => [
-        ...describeProblems(order),
-        ...describeViewChanges(order),
-        ...describeUnfinished(order),
-        ...describeBottleneck(order.event),
-        ...describeOverflow(order.event),
-        ...describeClockErrors(order),
+      ...summarizeRuns(summaries, new Set(interruptedRuns.map(({ event }) => event))),
+      ...runReports.flatMap((runReport) => [
+        ...describeProblems(runReport),
+        ...describeViewChanges(runReport),
+        ...describeUnfinished(runReport),
+        ...describeBottleneck(runReport.event),
+        ...describeOverflow(runReport.event),
+        ...describeClockErrors(runReport),
       ]),
-      ...describeMissingLogs(orders),
-      ...describeNotation(orders),
+      ...describeMissingLogs(runReports),
+      ...describeNotation(runReports),
     ],
-    orders,
+    orders: runReports,
     ring: null,
     gossip: null,
     persistent: null,
@@ -92,16 +91,16 @@ export function multicastReport(
 }
 
 /** Explains the notation for messages in the findings. */
-function describeNotation(orders: readonly OrderReport[]): string[] {
-  const findings = orders.flatMap(({ verdicts }) =>
+function describeNotation(runReports: readonly OrderReport[]): string[] {
+  const findings = runReports.flatMap(({ verdicts }) =>
     verdicts.flatMap(({ sentence, reason }) => sentence ?? reason ?? [])
   );
-  const explained = explainName(...findings);
-  return explained === null ? [] : [`${explained}.`];
+  const explanation = explainName(...findings);
+  return explanation === null ? [] : [`${explanation}.`];
 }
 
 function describeProblems({ event, problems = [] }: OrderReport): string[] {
-  return problems.slice(0, MAX_NAMED).map((problem) => `${runTitle(event)}: ${problem}.`);
+  return problems.slice(0, MAX_NAMED_PROCESSES).map((problem) => `${runTitle(event)}: ${problem}.`);
 }
 
 /** Describes the view changes and their cost. */
@@ -115,12 +114,12 @@ function describeViewChanges({ event, views = [] }: OrderReport): string[] {
 /** Warns about impossible timestamps. */
 function describeClockErrors({ event, latency }: OrderReport): string[] {
   if (event.clockJumpMs !== undefined) return describeClockJump(event);
-  const starts = [
+  const quantileLists = [
     latency?.last,
     latency?.own,
     ...latency?.pairs.map((pair) => pair.quantiles) ?? [],
   ];
-  if (!starts.some((steps) => (steps?.[0] ?? 0) < -CLOCK_TOLERANCE_MS)) return [];
+  if (!quantileLists.some((quantiles) => (quantiles?.[0] ?? 0) < -CLOCK_TOLERANCE_MS)) return [];
   return [
     `${runTitle(event)}: according to the logs, messages were delivered before they were ` +
     "multicast. A clock was changed, or the clocks disagree, so these latencies mean little.",
@@ -128,14 +127,14 @@ function describeClockErrors({ event, latency }: OrderReport): string[] {
 }
 
 /** Explains which runs have no diagrams, and why. */
-function describeMissingLogs(orders: readonly OrderReport[]): string[] {
-  const missing = orders.filter(({ log }) => log === null);
-  if (missing.length === 0) return [];
-  const names = missing.length === orders.length
+function describeMissingLogs(runReports: readonly OrderReport[]): string[] {
+  const runsWithoutLogs = runReports.filter(({ log }) => log === null);
+  if (runsWithoutLogs.length === 0) return [];
+  const names = runsWithoutLogs.length === runReports.length
     ? "these runs"
-    : missing.map(({ event }) => runTitle(event)).join(" and ");
+    : runsWithoutLogs.map(({ event }) => runTitle(event)).join(" and ");
   return [
-    missing.every(({ event }) => event.log === "none")
+    runsWithoutLogs.every(({ event }) => event.log === "none")
       ? `No logs were kept of ${names}: they are checked by counts and fingerprints of what each ` +
         "process delivered, and there are no diagrams."
       : `There are no events of ${names}, so there are no diagrams.`,
@@ -143,11 +142,11 @@ function describeMissingLogs(orders: readonly OrderReport[]): string[] {
 }
 
 /** Returns the runs' common title, or their count if the titles differ. */
-function commonTitle(orders: readonly OrderReport[], isPlanned: boolean): string {
-  const [title = "No run", ...others] = new Set(
-    orders.map((order) => describeRun(order, isPlanned)),
+function commonTitle(runReports: readonly OrderReport[], isPlanned: boolean): string {
+  const [title = "No run", ...otherTitles] = new Set(
+    runReports.map((runReport) => describeRun(runReport, isPlanned)),
   );
-  return others.length === 0 ? title : `${orders.length} runs`;
+  return otherTitles.length === 0 ? title : `${runReports.length} runs`;
 }
 
 /**
@@ -159,9 +158,9 @@ function describeRun({ event, processes }: OrderReport, isPlanned: boolean): str
   // A restarted process counts once.
   const peers =
     processes.filter(({ previousIncarnation }) => previousIncarnation === undefined).length;
-  const { messagesPerPeer, senders = peers, messages: all } = event;
-  if (!isPlanned && all !== null && all !== messagesPerPeer * senders) {
-    return `${counted(peers, "process", "processes")}, ${counted(all, "message")} in all`;
+  const { messagesPerPeer, senders = peers, messages: totalMessages } = event;
+  if (!isPlanned && totalMessages !== null && totalMessages !== messagesPerPeer * senders) {
+    return `${counted(peers, "process", "processes")}, ${counted(totalMessages, "message")} in all`;
   }
   return describeSize(peers, messagesPerPeer, senders);
 }
@@ -171,9 +170,9 @@ function describeRun({ event, processes }: OrderReport, isPlanned: boolean): str
  * changed, and Lamport's clock condition if it is violated, which is a bug.
  */
 function reportedVerdicts(event: RunEvent, { verdicts }: RunResult): ReportedVerdict[] {
-  const promises: readonly string[] = promised(event.order);
-  const demanded: readonly string[] | undefined = event.demanded;
-  const reported = REPORTED_PROPERTIES.map((property) => ({
+  const promisedProperties: readonly string[] = promised(event.order);
+  const requiredProperties: readonly string[] | undefined = event.demanded;
+  const standardVerdicts = REPORTED_PROPERTIES.map((property) => ({
     ...verdicts[property],
     // Nothing is known about a run without messages.
     outcome: event.properties[property],
@@ -181,11 +180,15 @@ function reportedVerdicts(event: RunEvent, { verdicts }: RunResult): ReportedVer
   const { views: outcome } = event.properties;
   const views = outcome === undefined ? [] : [{ ...verdicts.views, outcome }];
   const defects = verdicts.clock.outcome === "violated" ? [verdicts.clock] : [];
-  return [...reported, ...views, ...defects].map(({ property, outcome, witness, reason }) => ({
+  return [...standardVerdicts, ...views, ...defects].map((
+    { property, outcome, witness, reason },
+  ) => ({
     property,
     outcome,
-    isPromised: promises.includes(property),
-    ...(demanded === undefined ? {} : { isDemanded: demanded.includes(property) }),
+    isPromised: promisedProperties.includes(property),
+    ...(requiredProperties === undefined
+      ? {}
+      : { isDemanded: requiredProperties.includes(property) }),
     sentence: witness?.sentence ?? null,
     reason,
     sightings: witness === null ? [] : toSightings(witness),
@@ -206,38 +209,42 @@ function isUnfinished({ processes }: OrderReport): boolean {
 }
 
 /** Describes crashed processes, and those with incomplete logs. */
-function describeUnfinished(order: OrderReport): string[] {
-  const { event, processes, views } = order;
+function describeUnfinished(runReport: OrderReport): string[] {
+  const { event, processes, views } = runReport;
   // A process that left the group permanently isn't expected to finish.
   const members = views?.at(-1)?.members;
   const incomplete = processes.filter(({ isComplete }, process) =>
     !isComplete && members?.includes(process) !== false
   );
-  const withGaps = incomplete.filter(({ hasHoles }) => hasHoles);
-  const ended = incomplete.filter(({ hasHoles }) => !hasHoles);
-  const crashes = unrecoveredCrashes(order);
-  const sentences = crashes.slice(0, MAX_NAMED).map((crash) => describeCrash(crash, order));
-  if (ended.length > 0 && ended.length === (members ?? processes).length) {
-    const why = crashes.length > 0 && crashes.length < ended.length
+  const withDamagedLogs = incomplete.filter(({ hasHoles }) => hasHoles);
+  const stoppedEarly = incomplete.filter(({ hasHoles }) => !hasHoles);
+  const crashes = unrecoveredCrashes(runReport);
+  const sentences = crashes.slice(0, MAX_NAMED_PROCESSES).map((crash) =>
+    describeCrash(crash, runReport)
+  );
+  if (stoppedEarly.length > 0 && stoppedEarly.length === (members ?? processes).length) {
+    const reason = crashes.length > 0 && crashes.length < stoppedEarly.length
       ? ", because the others waited for those that had crashed"
       : "";
-    sentences.push(`no process is known to have finished the run${why}`);
-  } else if (ended.length > 0) {
-    const why = ended.length === 1
+    sentences.push(`no process is known to have finished the run${reason}`);
+  } else if (stoppedEarly.length > 0) {
+    const reason = stoppedEarly.length === 1
       ? "it didn't finish the run, or its log is missing"
       : "they didn't finish the run, or their logs are missing";
-    sentences.push(`what ${listNames(ended)} did is only partly known: ${why}`);
+    sentences.push(`what ${listNames(stoppedEarly)} did is only partly known: ${reason}`);
   }
-  if (withGaps.length > 0) {
-    const why = withGaps.length === 1
+  if (withDamagedLogs.length > 0) {
+    const reason = withDamagedLogs.length === 1
       ? "its log has lines that can't be read"
       : "their logs have lines that can't be read";
     sentences.push(
-      `what ${listNames(withGaps)} did is only partly known: ${why}, and messages that may have ` +
+      `what ${
+        listNames(withDamagedLogs)
+      } did is only partly known: ${reason}, and messages that may have ` +
         "been in them don't count as lost or out of order",
     );
   }
-  if (ended.length > 0 && event.rounds === 0 && (event.messages ?? 0) > 0) {
+  if (stoppedEarly.length > 0 && event.rounds === 0 && (event.messages ?? 0) > 0) {
     sentences.push("nothing was delivered");
   }
   return sentences.map((sentence) => `${runTitle(event)}: ${sentence}.`);
@@ -257,12 +264,12 @@ function unrecoveredCrashes({ trace, views }: OrderReport): readonly TracedFault
 
 function describeCrash({ process, at }: TracedFault, { log, processes }: OrderReport): string {
   const name = processes[process!]?.name ?? `process ${process}`;
-  const after = at - (log?.startAt ?? 0);
-  return after > 0
-    ? `${name} crashed after ${formatMillis(after)}`
+  const elapsedMs = at - (log?.startAt ?? 0);
+  return elapsedMs > 0
+    ? `${name} crashed after ${formatMillis(elapsedMs)}`
     : `${name} crashed at the start`;
 }
 
 function listNames(processes: readonly ReportedProcess[]): string {
-  return nameList(processes.map(({ name }) => name), MAX_NAMED);
+  return nameList(processes.map(({ name }) => name), MAX_NAMED_PROCESSES);
 }

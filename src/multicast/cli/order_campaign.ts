@@ -100,13 +100,13 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
    */
   static async from(
     options: SimulateOrderOptions,
-    saved: SavedTopology | null = null,
+    savedTopologyData: SavedTopology | null = null,
     warn?: Warn,
   ): Promise<OrderPlan> {
     const { topology } = options;
-    return saved === null
+    return savedTopologyData === null
       ? new OrderPlan(options, topology === undefined ? null : await readTopology(topology, warn))
-      : OrderPlan.fromData({ options, topology: saved });
+      : OrderPlan.fromData({ options, topology: savedTopologyData });
   }
 
   readonly commandLine: RunCommandLine<OrderRun> = {
@@ -124,11 +124,11 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     },
     describe: ({ processes, messages }) =>
       `${counted(processes, "process", "processes")}, ${counted(messages, "message")} each`,
-    topology: () => savedTopology(this.#topology),
+    topology: () => serializeTopology(this.#topology),
     plan: (overrides) => {
-      const unset = { ...ORDER_KNOBS.unsetAll(), topology: undefined, swarm: false };
+      const clearedOptions = { ...ORDER_KNOBS.unsetAll(), topology: undefined, swarm: false };
       const topology = overrides.topology === undefined ? null : this.#topology;
-      return new OrderPlan({ ...this.#options, ...unset, ...overrides }, topology);
+      return new OrderPlan({ ...this.#options, ...clearedOptions, ...overrides }, topology);
     },
   };
 
@@ -141,22 +141,22 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   }
 
   get source(): RunSource {
-    const data: PlanData = { options: this.#options, topology: savedTopology(this.#topology) };
+    const data: PlanData = { options: this.#options, topology: serializeTopology(this.#topology) };
     return { module: import.meta.url, data };
   }
 
   run(seed: number): OrderSimulationOptions {
-    const base = this.isSwarm ? this.#drawnRun(seed) : this.#plainRun(seed);
-    const overrides = ORDER_KNOBS.apply({ ...base, links: this.#links() }, this.#options);
-    const withBug = this.bug === null ? overrides : {
+    const base = this.isSwarm ? this.#drawSwarmRun(seed) : this.#defaultRun(seed);
+    const overrides = ORDER_KNOBS.apply({ ...base, links: this.#buildLinks() }, this.#options);
+    const runWithBug = this.bug === null ? overrides : {
       ...overrides,
       makeGroup: this.bug.makeGroup,
       makeSeal: this.bug.makeSeal,
     };
-    if (this.isSwarm) return withBug;
+    if (this.isSwarm) return runWithBug;
     const run = this.#options["--messages"] === undefined
-      ? { ...withBug, messages: defaultMessageCount(withBug) }
-      : withBug;
+      ? { ...runWithBug, messages: defaultMessageCount(runWithBug) }
+      : runWithBug;
     if (this.#options["--fault-period"] !== undefined) return run;
     return { ...run, faultPeriodMs: Math.max(defaultFaultPeriodMs(run), planEndMs(run)) };
   }
@@ -189,15 +189,15 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return checkSimulation(order, result, this.demanded);
   }
 
-  async writeArtifacts(kept: KeptRun<OrderRun>, terminal: Terminal): Promise<void> {
-    const { run, plan, campaign: { tally }, isShrunk } = kept;
+  async writeArtifacts(keptRun: KeptRun<OrderRun>, terminal: Terminal): Promise<void> {
+    const { run, plan, campaign: { tally }, isShrunk } = keptRun;
     const { seed, draws } = run.options;
     // A saved run has recorded random numbers, which only `--replay` can reproduce.
     const command = draws === undefined
       ? this.explicitCommand(run.options)
       : replayCommand(plan, seed);
-    const shown = { run, plan: this, tally, isShrunk, command };
-    await saveSimulation(shown, this.#options, terminal);
+    const runToSave = { run, plan: this, tally, isShrunk, command };
+    await saveSimulation(runToSave, this.#options, terminal);
   }
 
   rows(faults: OrderCounts): [string, number][] {
@@ -241,24 +241,24 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   }
 
   /**
-   * A swarm draws limits that fit the load that it draws. They may be too tight if options change
+   * Draws a run for `--swarm`. Its limits fit the drawn load, so they are dropped if options change
    * the load.
    */
-  #drawnRun(seed: number): OrderSimulationOptions {
+  #drawSwarmRun(seed: number): OrderSimulationOptions {
     const { "--payload": payload, "--datagram": datagram, "--peers": peers } = this.#options;
-    const drawn = drawOrderRun(seed, this.order);
-    if (payload === undefined && datagram === undefined && peers === undefined) return drawn;
-    return withoutLimits(drawn);
+    const swarmRun = drawOrderRun(seed, this.order);
+    if (payload === undefined && datagram === undefined && peers === undefined) return swarmRun;
+    return withoutLimits(swarmRun);
   }
 
   /** With a topology, links have only the topology's delays. */
-  #plainRun(seed: number): OrderSimulationOptions {
+  #defaultRun(seed: number): OrderSimulationOptions {
     const run = plainOrderRun(seed, this.order);
     if (this.#topology === null) return run;
     return { ...run, faults: { ...run.faults, delayMinMs: 0, delayMeanMs: 0 } };
   }
 
-  #links(): OrderSimulationOptions["links"] {
+  #buildLinks(): OrderSimulationOptions["links"] {
     const topology = this.#topology;
     if (topology === null) return null;
     return (from, to) => topology.link(regionOf(topology, from), regionOf(topology, to));
@@ -271,7 +271,7 @@ async function readTopology(name: string, warn?: Warn): Promise<Topology> {
   });
 }
 
-function savedTopology(topology: Topology | null): SavedTopology | null {
+function serializeTopology(topology: Topology | null): SavedTopology | null {
   if (topology === null) return null;
   const { name, regions } = topology;
   const links = regions.flatMap((from) =>

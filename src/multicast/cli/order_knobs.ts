@@ -37,7 +37,7 @@ const { bug, shrink, save, replay, report: _, ...otherCampaignOptions } = campai
   ORDER_BUGS,
 );
 
-const campaign = object("Campaign", {
+const campaignParser = object("Campaign", {
   order: maybe("--order", order(), `The order: ${ORDERS.join(", ")} (default: lamport)`),
   ...otherCampaignOptions,
   check: maybe(
@@ -66,12 +66,12 @@ const campaign = object("Campaign", {
 function repeatable<T extends PlannedFault>({ flag, kind, help }: Knob<readonly T[]>) {
   return map(
     faultListOption(flag, createParser(kind), help),
-    (all) => all.length === 0 ? undefined : all,
+    (faults) => faults.length === 0 ? undefined : faults,
   );
 }
 
 export const parser = merge(
-  campaign,
+  campaignParser,
   object("Group and load", knobOptions(ORDER_LOAD_KNOBS)),
   object("Faults", {
     ...knobOptions(ORDER_FAULT_KNOBS),
@@ -82,7 +82,7 @@ export const parser = merge(
     topology: maybe(
       "--topology",
       topology(),
-      "Delays between regions, which are assigned in turn: aws-2020, lan or a file. The " +
+      "Delays between regions, which are assigned round-robin: aws-2020, lan or a file. The " +
         "delays above are added, and then default to 0ms",
     ),
   }),
@@ -134,11 +134,11 @@ export function checkPlans(options: OptionValues): void {
   } catch (error) {
     throw inputError(error);
   }
-  const isFixed = run.patienceMs === null || options.order === "none";
-  if (isFixed && restartPlan.length > 0) {
-    const why = run.patienceMs === null ? "--failure-timeout none" : "the order none";
+  const hasFixedMembership = run.patienceMs === null || options.order === "none";
+  if (hasFixedMembership && restartPlan.length > 0) {
+    const cause = run.patienceMs === null ? "--failure-timeout none" : "the order none";
     throw new UsageError(
-      `--restart: with ${why}, the membership is fixed, so no process can rejoin`,
+      `--restart: with ${cause}, the membership is fixed, so no process can rejoin`,
     );
   }
 }

@@ -101,7 +101,7 @@ function printSeconds(seconds: readonly PathSecond[], terminal: Terminal): void 
   terminal.result(formatTable(header, cells, styles));
 }
 
-/** Returns table rows with the means over all runs, and the faults of datagrams. */
+/** Returns table rows with the means over all runs, and the datagram fault counts. */
 function rows(counts: PathCounts): [string, number][] {
   const mean = (sum: number, runs = counts.paths) => Math.round(10 * sum / Math.max(1, runs)) / 10;
   return [

@@ -20,8 +20,8 @@ export async function protectLogs(
 ): Promise<void> {
   const [folder, name] = splitPath(await resolvePath(file));
   if (!isRunFile(name)) return;
-  for (const input of folders) {
-    if (await Deno.realPath(input) !== folder) continue;
+  for (const inputFolder of folders) {
+    if (await Deno.realPath(inputFolder) !== folder) continue;
     throw new UsageError(`${option}: ${file} is part of the logs that are read`);
   }
 }
@@ -58,6 +58,8 @@ export async function resolvePath(file: string): Promise<string> {
 }
 
 function splitPath(path: string): [folder: string, name: string] {
-  const at = path.lastIndexOf("/");
-  return at < 0 ? [".", path] : [path.slice(0, at) || "/", path.slice(at + 1)];
+  const slashIndex = path.lastIndexOf("/");
+  return slashIndex < 0
+    ? [".", path]
+    : [path.slice(0, slashIndex) || "/", path.slice(slashIndex + 1)];
 }

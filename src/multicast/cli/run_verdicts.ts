@@ -51,18 +51,18 @@ export interface RunDescription {
   readonly overflowed?: number | null;
   /** The paths between the processes, if known. */
   readonly paths?: readonly RunPath[];
-  /** The load of each process, by number, if known. */
+  /** The share of the run in which each process was busy, by number, if known. */
   readonly busyRates?: readonly (number | null)[];
-  /** Whether nothing is known about what happened in the run. */
+  /** Whether the logs say nothing about what happened in the run. */
   readonly isUnknown?: boolean;
 }
 
 /** Adds corrupted payloads to a result. The logs don't show them, but they violate integrity. */
 export function withCorruption(
-  judgement: RunResult,
+  result: RunResult,
   corrupted: ReadonlyMap<number, number>,
 ): RunResult {
-  if (corrupted.size === 0) return judgement;
+  if (corrupted.size === 0) return result;
   const sentence = [...corrupted].map(([process, count]) =>
     `process ${process} delivered ${
       plural(count, "message")
@@ -80,11 +80,11 @@ export function withCorruption(
     },
     reason: null,
   };
-  return { ...judgement, verdicts: { ...judgement.verdicts, integrity } };
+  return { ...result, verdicts: { ...result.verdicts, integrity } };
 }
 
-/** Returns the JSON event of a run. */
-export function runEvent(description: RunDescription, judgement: RunResult): RunEvent {
+/** Returns the summary of a run, which is also its JSON event. */
+export function runEvent(description: RunDescription, result: RunResult): RunEvent {
   const {
     verdicts,
     measures,
@@ -93,20 +93,20 @@ export function runEvent(description: RunDescription, judgement: RunResult): Run
     deliveredPerSecond,
     latencyMessages,
     views,
-  } = judgement;
-  const { order, traffic, measuresRate, isUnknown = false, ...rest } = description;
-  const hasViews = views !== null || rest.demanded?.includes("views");
-  const promises = promised(order);
-  const slowest = findBottleneck(rest.paths ?? []);
+  } = result;
+  const { order, traffic, measuresRate, isUnknown = false, ...details } = description;
+  const hasViews = views !== null || details.demanded?.includes("views");
+  const expectedProperties = promised(order);
+  const slowest = findBottleneck(details.paths ?? []);
   // Every property holds trivially for an empty run.
-  const hasStarted = !isUnknown && (measures.messages !== 0 || rest.messagesPerPeer === 0);
+  const hasStarted = !isUnknown && (measures.messages !== 0 || details.messagesPerPeer === 0);
   return {
     event: "run",
     order,
-    peers: rest.peers,
-    messagesPerPeer: rest.messagesPerPeer,
-    ...(rest.senders === undefined ? {} : { senders: rest.senders }),
-    ...(rest.log === "none" ? { log: rest.log } : {}),
+    peers: details.peers,
+    messagesPerPeer: details.messagesPerPeer,
+    ...(details.senders === undefined ? {} : { senders: details.senders }),
+    ...(details.log === "none" ? { log: details.log } : {}),
     messages: measures.messages,
     rounds: measures.rounds,
     roundsOutOfOrder: measures.roundsOutOfOrder,
@@ -120,24 +120,25 @@ export function runEvent(description: RunDescription, judgement: RunResult): Run
         hasStarted ? verdicts[property].outcome : "inconclusive",
       ]),
     ) as RunEvent["properties"],
-    promised: REPORTED_PROPERTIES.filter((property) => promises.includes(property)),
-    ...(rest.demanded === undefined ? {} : { demanded: rest.demanded }),
-    latencyMs: rounded(latencyMs, 10),
-    latencyOf: rest.latencyOf,
+    promised: REPORTED_PROPERTIES.filter((property) => expectedProperties.includes(property)),
+    ...(details.demanded === undefined ? {} : { demanded: details.demanded }),
+    latencyMs: roundPercentiles(latencyMs, 10),
+    latencyOf: details.latencyOf,
     ...(latencyMs === null || latencyMessages === measures.messages ? {} : { latencyMessages }),
-    ...(rest.clockJumpMs ? { clockJumpMs: Math.round(rest.clockJumpMs) } : {}),
-    ...(rest.overflowed ? { overflowed: rest.overflowed } : {}),
-    ...(rest.paths?.length ? { paths: rest.paths } : {}),
+    ...(details.clockJumpMs ? { clockJumpMs: Math.round(details.clockJumpMs) } : {}),
+    ...(details.overflowed ? { overflowed: details.overflowed } : {}),
+    ...(details.paths?.length ? { paths: details.paths } : {}),
     ...(slowest === null ? {} : { slowest }),
-    ...(rest.busyRates?.some((rate) => rate !== null) ? { busyRates: rest.busyRates } : {}),
-    ownLatencyMs: rounded(ownLatencyMs, 1000),
+    ...(details.busyRates?.some((rate) => rate !== null) ? { busyRates: details.busyRates } : {}),
+    ownLatencyMs: roundPercentiles(ownLatencyMs, 1000),
     datagrams: traffic?.datagrams ?? null,
     bytes: traffic?.bytes ?? null,
     ...(measuresRate
       ? { deliveredPerSecond: deliveredPerSecond === null ? null : Math.round(deliveredPerSecond) }
       : {}),
     ...(views === null ? {} : { views }),
-    witness: firstBroken(rest.demanded ?? promises, judgement)?.witness ?? firstWitness(judgement),
+    witness: firstBroken(details.demanded ?? expectedProperties, result)?.witness ??
+      findStrongestWitness(result),
   };
 }
 
@@ -149,33 +150,33 @@ export function runEvent(description: RunDescription, judgement: RunResult): Run
  */
 export function explainVerdicts(
   order: string,
-  judgement: RunResult,
+  result: RunResult,
   terminal: Terminal,
   { title = order, demanded }: {
     readonly title?: string;
     readonly demanded?: readonly Property[] | undefined;
   } = {},
 ): void {
-  const promises = demanded ?? promised(order);
+  const expectedProperties = demanded ?? promised(order);
   const status = demanded === undefined ? "promised" : "checked";
-  const inconclusive = new Map<string, Property[]>();
+  const inconclusiveByReason = new Map<string, Property[]>();
   for (const property of [...REPORTED_PROPERTIES, "clock", "views"] as const) {
-    const { outcome, witness, reason } = judgement.verdicts[property];
-    if (property === "views" && judgement.views === null) continue;
-    const isPromised = promises.includes(property);
+    const { outcome, witness, reason } = result.verdicts[property];
+    if (property === "views" && result.views === null) continue;
+    const isPromised = expectedProperties.includes(property);
     if (outcome === "violated" && witness !== null) {
-      const not = !isPromised
+      const qualifier = !isPromised
         ? `not ${status}`
         : demanded === undefined
         ? "although promised"
         : status;
-      terminal.print(`${title}: ${property} was violated (${not}): ${witness.sentence}.`);
+      terminal.print(`${title}: ${property} was violated (${qualifier}): ${witness.sentence}.`);
       explainNameOnce(witness.sentence, terminal);
     } else if (outcome === "inconclusive" && isPromised && reason !== null) {
-      inconclusive.set(reason, [...inconclusive.get(reason) ?? [], property]);
+      inconclusiveByReason.set(reason, [...inconclusiveByReason.get(reason) ?? [], property]);
     }
   }
-  for (const [reason, properties] of inconclusive) {
+  for (const [reason, properties] of inconclusiveByReason) {
     terminal.print(`${title}: ${nameList(properties)} can't be checked: ${reason}.`);
     explainNameOnce(reason, terminal);
   }
@@ -185,17 +186,17 @@ export function explainVerdicts(
  * Returns the witness of the strongest violated property, for a run in which no promised one was
  * violated.
  */
-function firstWitness({ verdicts }: RunResult): Witness | null {
+function findStrongestWitness({ verdicts }: RunResult): Witness | null {
   for (const property of REPORTED_PROPERTIES.toReversed()) {
     if (verdicts[property].witness !== null) return verdicts[property].witness;
   }
   return null;
 }
 
-/** Rounds to multiples of 1/`parts` ms. */
-function rounded(latency: Percentiles | null, parts: number): Percentiles | null {
+/** Rounds to multiples of 1/`stepsPerMs` ms. */
+function roundPercentiles(latency: Percentiles | null, stepsPerMs: number): Percentiles | null {
   if (latency === null) return null;
-  const round = (ms: number) => Math.round(ms * parts) / parts;
+  const round = (ms: number) => Math.round(ms * stepsPerMs) / stepsPerMs;
   return { p50: round(latency.p50), p99: round(latency.p99), max: round(latency.max) };
 }
 
@@ -203,7 +204,7 @@ function rounded(latency: Percentiles | null, parts: number): Percentiles | null
 export interface CheckedLog {
   readonly logged: LoggedRun;
   readonly judgement: RunResult;
-  /** The run's event, from the logs alone. */
+  /** The run's summary, from the logs alone. */
   readonly event: RunEvent;
 }
 
@@ -217,7 +218,7 @@ export function checkLoggedRun(
   demanded?: readonly PromisedProperty[],
 ): CheckedLog {
   const { run, damaged, latencyOf, notes, unseen, logNames } = logged;
-  const result = withCorruption(
+  const rawResult = withCorruption(
     checkRun(run, {
       order: logged.order,
       latencyOf,
@@ -229,14 +230,14 @@ export function checkLoggedRun(
   );
   const verdicts = isUnusable(logged)
     ? allInconclusive("nothing can be checked")
-    : verdictsWithLogNames(result.verdicts, logNames);
-  const judgement = { ...result, verdicts };
-  const event = loggedEvent(logged, judgement, {
+    : verdictsWithLogNames(rawResult.verdicts, logNames);
+  const result = { ...rawResult, verdicts };
+  const event = loggedEvent(logged, result, {
     messagesPerPeer: mostMulticast(run),
     measuresRate: false,
     ...(demanded === undefined ? {} : { demanded }),
   });
-  return { logged, judgement, event };
+  return { logged, judgement: result, event };
 }
 
 /**
@@ -247,19 +248,20 @@ export function isUnusable({ uncheckable, notes }: LoggedRun): boolean {
   return uncheckable !== null && notes.version === null;
 }
 
-/** Returns the JSON event of a run that was read from logs. */
+/** Returns the summary of a run that was read from logs. */
 export function loggedEvent(
   logged: LoggedRun,
-  judgement: RunResult,
-  more: Pick<RunDescription, "messagesPerPeer" | "measuresRate"> & Partial<RunDescription>,
+  result: RunResult,
+  extraFields: Pick<RunDescription, "messagesPerPeer" | "measuresRate"> & Partial<RunDescription>,
 ): RunEvent {
   const { order, number, run, latencyOf, uncheckable, logNames, notes } = logged;
   const { clockJumpMs, overflowed, paths, busyRates } = notes;
   const facts = { clockJumpMs, overflowed, paths, busyRates };
-  const description = { order, peers: run.processes, latencyOf, ...facts, ...more };
-  const event = runEvent({ ...description, isUnknown: uncheckable !== null }, judgement);
+  const description = { order, peers: run.processes, latencyOf, ...facts, ...extraFields };
+  const event = runEvent({ ...description, isUnknown: uncheckable !== null }, result);
   const { witness } = event;
-  // The JSON uses the logs' own process numbers, or else includes the names to look up.
+  // If the logs number their processes, the JSON uses those numbers. Otherwise it uses indexes, and
+  // includes the list of names.
   const isNumbered = logNames?.every((name) => /^\d+$/.test(name)) ?? true;
   return {
     ...event,
@@ -288,42 +290,49 @@ export function filterKnownOrders(
   terminal: Terminal,
 ): readonly LoggedRun[] {
   const isKnown = ({ order }: LoggedRun) => (ORDERS as readonly string[]).includes(order);
-  const others = runs.filter((run) => !isKnown(run));
-  const known = runs.filter(isKnown);
-  if (known.length === 0) {
+  const unknownRuns = runs.filter((run) => !isKnown(run));
+  const knownRuns = runs.filter(isKnown);
+  if (knownRuns.length === 0) {
     throw new UsageError(
       `No folder in ${dir} is named after an order. To check one of them alone, give its path, ` +
-        `such as ${others[0]!.directory}`,
+        `such as ${unknownRuns[0]!.directory}`,
     );
   }
-  for (const { directory, order } of others) {
-    const why = `because there is no order ${JSON.stringify(order)}`;
-    terminal.event({ event: "problem", file: directory, line: 0, reason: `Not checked, ${why}` });
-    terminal.warn(`${directory}: not checked, ${why}`);
+  for (const { directory, order } of unknownRuns) {
+    const reasonText = `because there is no order ${JSON.stringify(order)}`;
+    terminal.event({
+      event: "problem",
+      file: directory,
+      line: 0,
+      reason: `Not checked, ${reasonText}`,
+    });
+    terminal.warn(`${directory}: not checked, ${reasonText}`);
   }
-  return known;
+  return knownRuns;
 }
 
-const MAX_SHOWN_PER_FILE = 3;
-const MAX_SHOWN = 10;
+const MAX_WARNINGS_PER_FILE = 3;
+const MAX_WARNINGS = 10;
 
 /** Reports the lines and files that could not be read. */
 export function reportUnreadable(
   { problems, unreadable }: Pick<LoggedRun, "problems" | "unreadable">,
   terminal: Terminal,
 ): void {
-  const shown = new Map<string, number>();
-  let shownTotal = 0;
+  const warningsByFile = new Map<string, number>();
+  let warningCount = 0;
   for (const { file, line, reason } of problems) {
     terminal.event({ event: "problem", file, line, reason });
-    const count = shown.get(file) ?? 0;
-    if (count === MAX_SHOWN_PER_FILE || shownTotal === MAX_SHOWN) continue;
-    shown.set(file, count + 1);
-    shownTotal++;
+    const count = warningsByFile.get(file) ?? 0;
+    if (count === MAX_WARNINGS_PER_FILE || warningCount === MAX_WARNINGS) continue;
+    warningsByFile.set(file, count + 1);
+    warningCount++;
     terminal.warn(`${file}${line > 0 ? `:${line}` : ""}: ${reason}`);
   }
-  const left = unreadable - shownTotal;
-  if (left > 0) terminal.warn(`${left} more problem${left === 1 ? "" : "s"}`);
+  const omittedCount = unreadable - warningCount;
+  if (omittedCount > 0) {
+    terminal.warn(`${omittedCount} more problem${omittedCount === 1 ? "" : "s"}`);
+  }
 }
 
 /** Reports the unreadable lines and the ignored events of a run's folder. */

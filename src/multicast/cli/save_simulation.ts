@@ -58,7 +58,6 @@ export interface SelectedRun {
   readonly command: string;
 }
 
-/** The network trace of a run. */
 type SimulationTrace = NonNullable<ReportableRun["trace"]>;
 
 /**
@@ -72,10 +71,10 @@ export async function saveSimulation(
   terminal: Terminal,
 ): Promise<void> {
   if (history === undefined && report === undefined) return;
-  const trace = await record(selected.run, terminal);
+  const trace = await recordTrace(selected.run, terminal);
   if (history !== undefined) await writeLogs(history, selected, trace, terminal);
   if (report !== undefined) {
-    await writeReport(report, await orderDocument(selected, trace, report), terminal);
+    await writeReport(report, await buildReport(selected, trace, report), terminal);
   }
 }
 
@@ -83,7 +82,7 @@ export async function saveSimulation(
  * Replays the run with a network recorder. The user still wants the results of an interrupted
  * campaign, so only a second signal, which exits the program, stops this.
  */
-async function record(
+async function recordTrace(
   { options, result }: OrderRun,
   terminal: Terminal,
 ): Promise<SimulationTrace> {
@@ -95,7 +94,7 @@ async function record(
     new Yielder(neverAborted, () => terminal.progress(`Recording seed ${options.seed}`)),
   );
   terminal.progress("");
-  assert(simulation.result().traceHash === result.traceHash, "a recorder changes nothing");
+  assert(simulation.result().traceHash === result.traceHash, "recording doesn't change the run");
   return recorder.trace();
 }
 
@@ -131,19 +130,19 @@ export function simulationNotes(
   const { run: { options, result }, plan, command } = selected;
   const { processes, messages } = options;
   const topology = plan.topologyOf(options);
-  const all = Array.from({ length: processes }, (_, process) => process);
+  const processIds = Array.from({ length: processes }, (_, process) => process);
   return {
     messagesPerPeer: messages,
-    names: all.map((process) => `p${process}`),
-    regions: all.map((process) => topology === null ? null : regionOf(topology, process)),
-    delaysMs: all.map((from) =>
-      all.map((to) => from === to ? null : minDelayMs(options, from, to))
+    names: processIds.map((process) => `p${process}`),
+    regions: processIds.map((process) => topology === null ? null : regionOf(topology, process)),
+    delaysMs: processIds.map((from) =>
+      processIds.map((to) => from === to ? null : minDelayMs(options, from, to))
     ),
     datagrams: result.datagrams,
     bytes: result.bytes,
     version: BUILD,
     command,
-    facts: runFacts(selected),
+    facts: buildRunFacts(selected),
   };
 }
 
@@ -153,14 +152,14 @@ function minDelayMs({ links, faults }: OrderSimulationOptions, from: number, to:
 }
 
 /** Builds the report that will be written to `file`. */
-async function orderDocument(
+async function buildReport(
   selected: SelectedRun,
   trace: SimulationTrace,
   file: string,
 ): Promise<ReportData> {
   const notes = simulationNotes(selected);
   const order = withSimulatedVerdicts(
-    await reportRun(reportableRun(selected, notes, trace)),
+    await reportRun(toReportableRun(selected, notes, trace)),
     selected,
   );
   const report = multicastReport([order], {
@@ -169,17 +168,17 @@ async function orderDocument(
     facts: notes.facts,
   });
   const title = `${report.title}, seed ${selected.run.options.seed}`;
-  return { ...report, title, summary: [...campaignSummary(selected, order), ...report.summary] };
+  return { ...report, title, summary: [...summarizeCampaign(selected, order), ...report.summary] };
 }
 
-function reportableRun(
+function toReportableRun(
   { run: { options, result }, plan }: SelectedRun,
   { names, regions, delaysMs }: Pick<RunNotes, "names" | "regions" | "delaysMs">,
   trace: SimulationTrace,
 ): ReportableRun {
   const { order, processes, messages } = options;
   const { run, datagrams, bytes } = result;
-  const judgement = checkRun(run, { order });
+  const checkResult = checkRun(run, { order });
   const demanded = PROMISED_PROPERTIES.filter((property) => plan.demanded.includes(property));
   const event = runEvent({
     order,
@@ -189,50 +188,55 @@ function reportableRun(
     traffic: { datagrams, bytes },
     measuresRate: false,
     ...(plan.isChecked ? { demanded } : {}),
-  }, judgement);
-  return { event, judgement, run, names, regions, delays: delaysMs, trace };
+  }, checkResult);
+  return { event, judgement: checkResult, run, names, regions, delays: delaysMs, trace };
 }
 
 /**
- * Adds the verdicts that only simulations have, and marks Lamport's clock condition as demanded.
+ * Adds the verdicts that only simulations have, and marks Lamport's clock condition as required.
  */
 function withSimulatedVerdicts(
   order: OrderReport,
   { run: { verdict, result }, plan }: SelectedRun,
 ): OrderReport {
-  const found = (property: string): ReportedVerdict => {
-    const violation = verdict.violations.find((each) => each.property === property);
+  const toVerdict = (property: string): ReportedVerdict => {
+    const violation = verdict.violations.find((candidate) => candidate.property === property);
     const outcome = violation === undefined ? "holds" : "violated";
     const sentence = violation?.witness ?? null;
     return { property, outcome, isPromised: true, sentence, reason: null, sightings: [] };
   };
-  const pace = found("pace");
-  const late = checkPace(result.run, result.pace, plan.demanded.includes("agreement"));
+  const latencyVerdict = toVerdict("pace");
+  const latencyViolation = checkPace(result.run, result.pace, plan.demanded.includes("agreement"));
   const defects = [
-    { ...pace, sightings: late?.sightings ?? [] },
-    found("paxos"),
-    found("defect"),
+    { ...latencyVerdict, sightings: latencyViolation?.sightings ?? [] },
+    toVerdict("paxos"),
+    toVerdict("defect"),
   ]
     .filter(({ outcome }) => outcome === "violated");
   const verdicts = order.verdicts.map((verdict) =>
     verdict.property === "clock" ? { ...verdict, isPromised: true, isDemanded: true } : verdict
   );
-  return { ...order, verdicts: [...verdicts, liveness(found("liveness"), result), ...defects] };
+  return {
+    ...order,
+    verdicts: [...verdicts, refineLiveness(toVerdict("liveness"), result), ...defects],
+  };
 }
 
 /** Liveness is inconclusive if the unfinished processes are only waiting for crashed ones. */
-function liveness(
-  found: ReportedVerdict,
+function refineLiveness(
+  verdict: ReportedVerdict,
   { crashed, unfinished }: OrderRun["result"],
 ): ReportedVerdict {
-  if (found.outcome === "violated" || unfinished.length === 0) return found;
-  const who = nameList([...crashed].map((process) => `process ${process}`));
-  const reason = `${who} crashed, and the others wait for ${crashed.size === 1 ? "it" : "them"}`;
-  return { ...found, outcome: "inconclusive", reason };
+  if (verdict.outcome === "violated" || unfinished.length === 0) return verdict;
+  const crashedNames = nameList([...crashed].map((process) => `process ${process}`));
+  const reason = `${crashedNames} crashed, and the others wait for ${
+    crashed.size === 1 ? "it" : "them"
+  }`;
+  return { ...verdict, outcome: "inconclusive", reason };
 }
 
-/** Summarizes how the run was found, and whether it kept the demanded properties. */
-function campaignSummary(
+/** Summarizes how the run was found, and whether the required properties held. */
+function summarizeCampaign(
   { run, plan, tally, isShrunk }: SelectedRun,
   { verdicts }: OrderReport,
 ): string[] {
@@ -240,9 +244,11 @@ function campaignSummary(
     verdict.outcome === "inconclusive" && isDemanded(verdict)
   );
   const { isChecked, demanded } = plan;
-  const demand = isChecked ? `checked property (${demanded.join(", ")})` : "promised property";
+  const propertyLabel = isChecked
+    ? `checked property (${demanded.join(", ")})`
+    : "promised property";
   return [
-    describeOutcome(tally, run, isShrunk, demand),
+    describeOutcome(tally, run, isShrunk, propertyLabel),
     ...(plan.bug === null ? [] : [`The bug: ${plan.bug.explanation}.`]),
     ...(isInconclusive
       ? ["Some properties can't be checked, because a process didn't finish."]
@@ -250,7 +256,7 @@ function campaignSummary(
   ];
 }
 
-function runFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNotes["facts"] {
+function buildRunFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNotes["facts"] {
   const topology = plan.topologyOf(options);
   return [
     ["Processes", String(options.processes)],
@@ -262,7 +268,7 @@ function runFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNo
     ...(topology === null ? [] : [["Topology", topology.name]] as const),
     ["Seed", String(options.seed)],
     ["Runs", formatRunCounts(tally)],
-    ...faultFacts(result.faults),
+    ...buildFaultFacts(result.faults),
     ["Virtual time", formatTime(result.virtualMs)],
     ["Trace hash", result.traceHash],
   ];
@@ -295,9 +301,9 @@ const FAULT_LABELS: Readonly<Record<keyof OrderCounts, string>> = {
 };
 
 /** Lists the faults that occurred, with their counts. */
-function faultFacts(counts: OrderCounts): RunNotes["facts"] {
+function buildFaultFacts(counts: OrderCounts): RunNotes["facts"] {
   const kinds = Object.keys(FAULT_LABELS) as (keyof OrderCounts)[];
-  const happened = kinds.filter((kind) => counts[kind] > 0);
-  if (happened.length === 0) return [["Faults", "none"]];
-  return happened.map((kind) => [FAULT_LABELS[kind], grouped(counts[kind])]);
+  const occurredKinds = kinds.filter((kind) => counts[kind] > 0);
+  if (occurredKinds.length === 0) return [["Faults", "none"]];
+  return occurredKinds.map((kind) => [FAULT_LABELS[kind], grouped(counts[kind])]);
 }

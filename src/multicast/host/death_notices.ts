@@ -11,7 +11,7 @@ import type { MemberRequest } from "../wire/member_requests.ts";
 import { askMember, type MemberResult } from "./member_client.ts";
 
 /** Short, because a late notice might apply to a new process with the same name and address. */
-const TIMEOUT_MS: Millis = 1000;
+const REQUEST_TIMEOUT_MS: Millis = 1000;
 
 export interface DeathNoticesOptions {
   /** The hash of the group's title and settings. */
@@ -25,14 +25,14 @@ export interface DeathNoticesOptions {
 export class DeathNotices {
   readonly #options: DeathNoticesOptions;
   /** The requests in flight, by type and address. */
-  readonly #pending = new Map<string, Promise<MemberResult>>();
+  readonly #pendingRequests = new Map<string, Promise<MemberResult>>();
 
   constructor(options: DeathNoticesOptions) {
     this.#options = options;
   }
 
-  /** Notifies `to` that the local kernel has proved the exit of the `dead` processes. */
-  sendProofs(dead: readonly Contact[], to: readonly Contact[]): void {
+  /** Notifies the recipients that the local kernel has proved the exit of the `dead` processes. */
+  sendProofs(dead: readonly Contact[], recipients: readonly Contact[]): void {
     if (dead.length === 0) return;
     const processes = dead.map(({ name, host, port, id }) => ({
       name,
@@ -40,31 +40,31 @@ export class DeathNotices {
       id,
     }));
     const request = { type: "exited", terms: this.#options.terms, processes } as const;
-    for (const contact of to) this.#send(contact, request);
+    for (const contact of recipients) this.#send(contact, request);
   }
 
-  /** Asks `to` to declare the unreachable process of this name dead. */
-  sendRemoval(name: string, to: readonly Contact[]): void {
+  /** Asks the recipients to declare the unreachable process of this name dead. */
+  sendRemoval(name: string, recipients: readonly Contact[]): void {
     const request = { type: "remove", terms: this.#options.terms, name } as const;
-    for (const contact of to) this.#send(contact, request);
+    for (const contact of recipients) this.#send(contact, request);
   }
 
   /** Resolves when no request is in flight. */
   async settled(): Promise<void> {
-    await Promise.all(this.#pending.values());
+    await Promise.all(this.#pendingRequests.values());
   }
 
   /** Does nothing if a request of this type to this address is still in flight. */
   #send({ host, port }: Contact, request: MemberRequest): void {
     const key = `${request.type} ${formatAddress({ host, port })}`;
-    if (this.#pending.has(key)) return;
+    if (this.#pendingRequests.has(key)) return;
     const { authenticator, signal } = this.#options;
-    const answer = askMember({ host, port }, request, {
+    const reply = askMember({ host, port }, request, {
       authenticator,
       signal,
-      timeoutMs: TIMEOUT_MS,
+      timeoutMs: REQUEST_TIMEOUT_MS,
     })
-      .finally(() => this.#pending.delete(key));
-    this.#pending.set(key, answer);
+      .finally(() => this.#pendingRequests.delete(key));
+    this.#pendingRequests.set(key, reply);
   }
 }

@@ -21,9 +21,10 @@ export function isProvenDead(entry: LostMember, isManagerLocal: boolean): boolea
   if (state !== "unknown") return state === "exited";
   if (isAddressForwarded || isIP(udp.host) === 0) return false;
   if (!isLoopback(udp.host)) {
-    // If it had bound an address of this machine under another boot ID, the machine has rebooted.
-    const isOtherBoot = identity !== undefined && isFromOtherBoot(identity);
-    return isOtherBoot && isAddressForwarded === false && isOwnHost(udp.host) &&
+    // If the process had bound an address of this machine under another boot ID, the machine has
+    // rebooted since.
+    const isFromEarlierBoot = identity !== undefined && isFromOtherBoot(identity);
+    return isFromEarlierBoot && isAddressForwarded === false && isOwnHost(udp.host) &&
       canBind(udp, "udp");
   }
   // An older member may have advertised a proxy's UDP port, but the control port is always its own.

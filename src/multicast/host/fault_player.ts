@@ -18,11 +18,11 @@ export interface FaultTargets {
 }
 
 /** After the last planned fault, a group gets its failure timeout plus this time to recover. */
-const SETTLE_MS: Millis = 1000;
+const RECOVERY_MS: Millis = 1000;
 
 /** Returns the minimum duration of a run from when the group is ready; 0 without faults. */
 export function plannedMs(plan: FaultPlan, failureTimeoutMs: Millis): Millis {
-  return isPlanned(plan) ? planEndMs(plan) + failureTimeoutMs + SETTLE_MS : 0;
+  return isPlanned(plan) ? planEndMs(plan) + failureTimeoutMs + RECOVERY_MS : 0;
 }
 
 /** Returns the time at which the last fault ends; 0 without faults. */
@@ -39,7 +39,7 @@ export function isPlanned(plan: FaultPlan): boolean {
   return [crashes, restarts, stops, cuts].some(({ length }) => length > 0);
 }
 
-/** Plays a plan once. */
+/** Injects the faults of a plan, once. */
 export class FaultPlayer {
   readonly #plan: FaultPlan;
   readonly #targets: FaultTargets;
@@ -72,15 +72,15 @@ export class FaultPlayer {
   start(): void {
     if (this.#startedAt < Infinity) return;
     this.#startedAt = performance.now();
-    const { crashes, restarts, stops, cuts } = this.#plan;
+    const { crashes, restarts, stops, cuts: activeCuts } = this.#plan;
     const targets = this.#targets;
-    for (const { process, atMs } of crashes) this.#at(atMs, () => targets.crash(process));
-    for (const { process, atMs } of restarts) this.#at(atMs, () => targets.restart(process));
+    for (const { process, atMs } of crashes) this.#schedule(atMs, () => targets.crash(process));
+    for (const { process, atMs } of restarts) this.#schedule(atMs, () => targets.restart(process));
     for (const { process, fromMs, untilMs } of stops) {
-      this.#at(fromMs, () => targets.stop(process, untilMs - fromMs));
+      this.#schedule(fromMs, () => targets.stop(process, untilMs - fromMs));
     }
-    for (const { parts, fromMs, untilMs } of cuts) {
-      this.#at(fromMs, () => targets.cut(parts, untilMs - fromMs));
+    for (const { parts, fromMs, untilMs } of activeCuts) {
+      this.#schedule(fromMs, () => targets.cut(parts, untilMs - fromMs));
     }
   }
 
@@ -89,7 +89,7 @@ export class FaultPlayer {
     for (const timer of this.#timers) clearTimeout(timer);
   }
 
-  #at(ms: Millis, play: () => void): void {
-    this.#timers.push(setTimeout(play, ms));
+  #schedule(ms: Millis, inject: () => void): void {
+    this.#timers.push(setTimeout(inject, ms));
   }
 }

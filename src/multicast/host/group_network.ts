@@ -28,8 +28,8 @@ export interface GroupNetworkOptions {
    */
   readonly maxDatagramBytes?: number;
   /**
-   * Sends a datagram, whose bytes don't change afterwards. A datagram that isn't for all may be a
-   * repair.
+   * Sends a datagram, whose bytes don't change afterwards. `isForAll` is true for multicast and
+   * parity datagrams; the others may be retransmissions.
    */
   readonly send: (to: Member, datagram: Uint8Array, isForAll?: boolean) => void;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
@@ -57,7 +57,7 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
   readonly #maxDatagramBytes: number;
   /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly Channel[] = [];
-  readonly #blocks = new ByteBlocks();
+  readonly #bufferPool = new ByteBlocks();
 
   /** The number of malformed datagrams received. */
   malformed = 0;
@@ -92,15 +92,15 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     this.#channels = [{ run, members, reader, frame: new Frame(size) }, ...this.#channels];
     const writer = new DatagramWriter(run, this.#maxDatagramBytes);
     const { send } = this.#options;
-    const others = members.filter((_, p) => p !== self);
+    const otherMembers = members.filter((_, p) => p !== self);
     const sendToAll = (datagram: Uint8Array): void => {
-      const copy = this.#blocks.copy(datagram);
-      for (const member of others) send(member, copy, true);
+      const copy = this.#bufferPool.copy(datagram);
+      for (const member of otherMembers) send(member, copy, true);
     };
     return {
       send: (to, frame) => {
         const isParity = frame.kind === FrameKind.parity;
-        writer.write(frame, (bytes) => send(members[to]!, this.#blocks.copy(bytes), isParity));
+        writer.write(frame, (bytes) => send(members[to]!, this.#bufferPool.copy(bytes), isParity));
       },
       multicast: (frame) => writer.write(frame, sendToAll),
     };
@@ -111,7 +111,6 @@ export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "se
     this.#channels = this.#channels.filter((channel) => channel.run !== run);
   }
 
-  /** Sends a view message. */
   sendViewMessage(to: Member, message: ViewMessage): void {
     this.#options.send(to, encodeViewMessage(message));
   }

@@ -34,23 +34,22 @@ import {
 import { isProvenDead } from "./death_proof.ts";
 
 /** The polling interval while the member is looking for its group. */
-const READ_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** How often the first member of a view polls the list, to find another group of the same name. */
-const SPLIT_CHECK_MS = 2000;
+const SPLIT_CHECK_INTERVAL_MS = 2000;
 
 /**
- * Known deaths are repeated in each list while reads are at most this far apart. After a longer
- * gap, a new process may have used the name and address unnoticed.
+ * Each `GroupList` repeats the known deaths, as long as reads are at most this far apart. After a
+ * longer gap, a new process may have used the name and address unnoticed.
  */
-const DEATHS_KEPT_MS = 5000;
+const DEATH_RETENTION_MS = 5000;
 
-/** The maximum number of recent deaths to repeat. */
-const MAX_DEATHS = 200;
+const MAX_RECENT_DEATHS = 200;
 
 /**
- * The timeout for a process registered under the same name to respond. Otherwise it has exited or
- * is paused.
+ * A process that is registered under the same name and doesn't respond within this time has exited
+ * or is paused.
  */
 const CONFLICT_CHECK_TIMEOUT_MS = 1000;
 
@@ -62,9 +61,7 @@ export interface GroupList {
   readonly contacts: readonly Contact[];
   /** Whether the list is complete. A restarted manager doesn't know all members yet. */
   readonly isComplete: boolean;
-  /**
-   * Whether a group of programs with this name had installed a view before this process registered.
-   */
+  /** Whether a program group with this name had installed a view before this process registered. */
   readonly hasExisted: boolean;
   /**
    * The processes that this machine proves dead. They aren't among the contacts. Later lists repeat
@@ -89,8 +86,7 @@ export interface GroupRegistrationOptions {
    */
   readonly isAddressForwarded?: boolean | undefined;
   /**
-   * If given, a member of a group of programs waits for an unavailable manager until the signal
-   * aborts.
+   * If given, a member of a program group waits for an unavailable manager until the signal aborts.
    */
   readonly signal?: AbortSignal | undefined;
   /** The host to listen on for comparison servers. */
@@ -101,15 +97,15 @@ export interface GroupRegistrationOptions {
 /** A member's entry in the manager's list. */
 export class GroupRegistration {
   readonly #options: GroupRegistrationOptions;
-  readonly #abort = new AbortController();
+  readonly #abortController = new AbortController();
   #server!: TcpServer;
   #registration!: Registration;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #reading: Promise<void> = Promise.resolve();
+  #pendingPoll: Promise<void> = Promise.resolve();
   #hasWarnedOfConflict = false;
   #reportedView: Pick<View, "group" | "number"> | null = null;
-  #dead: readonly Contact[] = [];
-  #readAt = -Infinity;
+  #recentDeaths: readonly Contact[] = [];
+  #lastReadAt = -Infinity;
 
   /**
    * Registers the member.
@@ -145,9 +141,9 @@ export class GroupRegistration {
    * @throws {Error} with a one-line message that names the manager, if it doesn't reply.
    */
   async read(): Promise<GroupList> {
-    const list = await this.#list(this.#abort.signal);
-    if (performance.now() - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
-    this.#readAt = performance.now();
+    const list = await this.#fetchList(this.#abortController.signal);
+    if (performance.now() - this.#lastReadAt > DEATH_RETENTION_MS) this.#recentDeaths = [];
+    this.#lastReadAt = performance.now();
     const { hasExisted } = this.#registration;
     const isComplete = list.isComplete;
     if (this.#options.title === undefined) {
@@ -169,12 +165,12 @@ export class GroupRegistration {
    */
   report(view: Pick<View, "group" | "number" | "members"> | null): void {
     if (this.#options.title === undefined) return; // Split chats merge again, so the manager doesn't need their views.
-    const last = this.#reportedView;
-    if (view?.group === last?.group && view?.number === last?.number) return;
+    const lastView = this.#reportedView;
+    if (view?.group === lastView?.group && view?.number === lastView?.number) return;
     this.#reportedView = view;
     if (view === null) return this.#registration.report(null);
     const members = view.members.map(({ name, host, port, id }) => ({
-      name: this.#listed(name),
+      name: this.#qualifiedName(name),
       udp: { host, port },
       id,
     }));
@@ -188,73 +184,81 @@ export class GroupRegistration {
    */
   async forget(name: string): Promise<boolean> {
     const { manager, authenticator } = this.#options;
-    const { signal } = this.#abort;
+    const { signal } = this.#abortController;
     // Older managers list no superseded processes.
-    if (!(await this.#list(signal)).isForGroup) return false;
-    const request = { by: "replacement", name: this.#listed(name) } as const;
+    if (!(await this.#fetchList(signal)).isForGroup) return false;
+    const request = { by: "replacement", name: this.#qualifiedName(name) } as const;
     return await askToForget(manager, request, { signal, authenticator }) === "forgotten";
   }
 
   /**
-   * Polls the list: often while `isWanted` is true, and otherwise less often while `isFirst` is
-   * true, meaning that this is the first member of its view.
+   * Polls the list: often while `isSeekingGroup`, and less often while `isFirstMember` (of its
+   * view).
    */
   watch(
-    isWanted: () => boolean,
+    isSeekingGroup: () => boolean,
     onList: (list: GroupList) => void,
-    isFirst: () => boolean = () => false,
+    isFirstMember: () => boolean = () => false,
   ): void {
     const isDue = () =>
-      isWanted() || (isFirst() && performance.now() - this.#readAt >= SPLIT_CHECK_MS);
+      isSeekingGroup() ||
+      (isFirstMember() && performance.now() - this.#lastReadAt >= SPLIT_CHECK_INTERVAL_MS);
     this.#timer = setTimeout(() => {
-      this.#reading = this.#poll(isDue, onList).then(() => {
-        if (!this.#abort.signal.aborted) this.watch(isWanted, onList, isFirst);
+      this.#pendingPoll = this.#poll(isDue, onList).then(() => {
+        if (!this.#abortController.signal.aborted) {
+          this.watch(isSeekingGroup, onList, isFirstMember);
+        }
       });
-    }, READ_EVERY_MS);
+    }, POLL_INTERVAL_MS);
   }
 
-  /** Deregisters. */
   async close(): Promise<void> {
-    this.#abort.abort(new Error("closed here"));
+    this.#abortController.abort(new Error("closed here"));
     clearTimeout(this.#timer);
-    await this.#reading;
+    await this.#pendingPoll;
     await this.#registration.close();
     await this.#server.close();
   }
 
   /** Reads this group's part of the manager's list. */
-  async #list(signal: AbortSignal | undefined): Promise<MemberList> {
+  async #fetchList(signal: AbortSignal | undefined): Promise<MemberList> {
     const { manager, authenticator, title } = this.#options;
     const list = await readList(manager, { signal, authenticator, group: title });
-    const isOurs = ({ name }: LostMember) =>
-      title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#listed(""));
-    return { ...list, members: list.members.filter(isOurs), lost: list.lost.filter(isOurs) };
+    const isInOurGroup = ({ name }: LostMember) =>
+      title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#qualifiedName(""));
+    return {
+      ...list,
+      members: list.members.filter(isInOurGroup),
+      lost: list.lost.filter(isInOurGroup),
+    };
   }
 
   #toContact(entry: LostMember): Contact {
     const { udp: { host, port }, id } = entry;
     const contact = {
-      name: entry.name.slice(this.#listed("").length),
+      name: entry.name.slice(this.#qualifiedName("").length),
       host,
       port,
       ...(id !== undefined && { id }),
     };
-    return entry.isSuperseded && !this.#isOwn(entry) ? { ...contact, isSuperseded: true } : contact;
+    return entry.isSuperseded && !this.#isSelf(entry)
+      ? { ...contact, isSuperseded: true }
+      : contact;
   }
 
-  #isOwn({ name, id }: LostMember): boolean {
-    return name === this.#listed(this.#options.name) && id === this.#options.id;
+  #isSelf({ name, id }: LostMember): boolean {
+    return name === this.#qualifiedName(this.#options.name) && id === this.#options.id;
   }
 
   async #findDead(entries: readonly LostMember[]): Promise<LostMember[]> {
     const { host } = this.#options.manager;
     const isManagerLocal = isOwnHost(await resolveHost(host).catch(() => host));
-    return entries.filter((entry) => !this.#isOwn(entry) && isProvenDead(entry, isManagerLocal));
+    return entries.filter((entry) => !this.#isSelf(entry) && isProvenDead(entry, isManagerLocal));
   }
 
   async #forgetDead(dead: readonly LostMember[]): Promise<void> {
     const { manager, authenticator } = this.#options;
-    const { signal } = this.#abort;
+    const { signal } = this.#abortController;
     try {
       for (const { name, udp, id } of dead) {
         await askToForget(manager, { by: "proof", name, udp, id }, { signal, authenticator });
@@ -269,15 +273,15 @@ export class GroupRegistration {
    * address is a later process, which must not be confused with the dead one.
    */
   #recordDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
-    const added = dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id }));
-    const all = [...this.#dead, ...added];
+    const newDeaths = dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id }));
+    const allDeaths = [...this.#recentDeaths, ...newDeaths];
     const isSame = (a: Contact, b: Contact) =>
       isSameProcess({ name: a.name, udp: a, id: a.id }, { name: b.name, udp: b, id: b.id });
-    this.#dead = all.filter((one, i) =>
-      all.findIndex((other) => isSame(one, other)) === i &&
-      !contacts.some((other) => isSame(one, other))
-    ).slice(-MAX_DEATHS);
-    return this.#dead;
+    this.#recentDeaths = allDeaths.filter((contact, i) =>
+      allDeaths.findIndex((other) => isSame(contact, other)) === i &&
+      !contacts.some((other) => isSame(contact, other))
+    ).slice(-MAX_RECENT_DEATHS);
+    return this.#recentDeaths;
   }
 
   /**
@@ -285,15 +289,15 @@ export class GroupRegistration {
    */
   async #checkNameConflict({ members }: MemberList): Promise<void> {
     const { name, udp, authenticator } = this.#options;
-    const other = members.find((member) => member.name === this.#listed(name));
+    const other = members.find((member) => member.name === this.#qualifiedName(name));
     if (other === undefined || formatAddress(other.udp) === formatAddress(udp)) return;
-    if (await isInGroup(other.control, authenticator)) {
+    if (await isLiveMember(other.control, authenticator)) {
       throw new Error(`${name} is already in the ${this.#noun}; choose another name`);
     }
   }
 
   /** Returns a member's name in the manager's list. */
-  #listed(name: string): string {
+  #qualifiedName(name: string): string {
     const { title } = this.#options;
     return title === undefined ? name : `${title}${SEPARATOR}${name}`;
   }
@@ -318,24 +322,24 @@ export class GroupRegistration {
 
   async #register(): Promise<void> {
     const { manager, authenticator, name, title, udp, signal, onWarning } = this.#options;
-    const list = await this.#list(signal);
+    const list = await this.#fetchList(signal);
     await this.#checkNameConflict(list);
     const registrant = {
-      name: this.#listed(name),
+      name: this.#qualifiedName(name),
       udp,
       control: { host: udp.host, port: this.#server.address.port },
       region: null,
       lasting: true,
-      ...(title === undefined ? {} : this.#details(list)),
+      ...(title === undefined ? {} : this.#buildDetails(list)),
     };
     this.#registration = await Registration.open(manager, registrant, {
       authenticator,
-      onState: (state) => this.#warn(state),
+      onState: (state) => this.#warnAboutState(state),
       onHidden: onWarning,
     });
   }
 
-  #details({ seenAt }: MemberList): ProcessDetails {
+  #buildDetails({ seenAt }: MemberList): ProcessDetails {
     const { id, udp, isAddressForwarded = false } = this.#options;
     // The manager fills in the host that it sees, which may be a NAT router's.
     const isBehindNat = isUnspecified(udp.host) && seenAt !== undefined && !isOwnHost(seenAt);
@@ -354,25 +358,25 @@ export class GroupRegistration {
 
   /** Registers again if the process that took over this name is gone. */
   async #reclaimName(): Promise<void> {
-    const listed = this.#listed(this.#options.name);
+    const qualifiedName = this.#qualifiedName(this.#options.name);
     const { state } = this.#registration;
-    if (state.type !== "replaced" || state.by !== listed) return;
-    const { members } = await this.#list(this.#abort.signal);
-    if (members.every(({ name }) => name !== listed)) this.#registration.reclaim();
+    if (state.type !== "replaced" || state.by !== qualifiedName) return;
+    const { members } = await this.#fetchList(this.#abortController.signal);
+    if (members.every(({ name }) => name !== qualifiedName)) this.#registration.reclaim();
   }
 
-  #warn(state: RegistrationState): void {
+  #warnAboutState(state: RegistrationState): void {
     const { name, onWarning } = this.#options;
     if (state.type === "unreachable") onWarning(`${state.reason}; trying again`);
     if (state.type === "replaced") {
-      const who = state.by === this.#listed(name) ? `another ${name}` : state.by;
-      onWarning(`${who} has registered in place of this process`);
+      const replacement = state.by === this.#qualifiedName(name) ? `another ${name}` : state.by;
+      onWarning(`${replacement} has registered in place of this process`);
     }
   }
 }
 
 /** Returns whether a live group member has this control address. */
-async function isInGroup(
+async function isLiveMember(
   control: Address,
   authenticator: Authenticator | undefined,
 ): Promise<boolean> {

@@ -43,16 +43,16 @@ import {
 const REQUEST_TIMEOUT_MS: Millis = 10_000;
 
 /** The number of ephemeral ports to try until one is free for both UDP and TCP. */
-const MAX_PORTS = 5;
+const MAX_PORT_ATTEMPTS = 5;
 
 /** The initial and maximum delay between attempts to connect. */
-const FIRST_RETRY_MS: Millis = 1;
-const MAX_RETRY_MS: Millis = 1000;
+const INITIAL_BACKOFF_MS: Millis = 1;
+const MAX_BACKOFF_MS: Millis = 1000;
 
 /**
- * The kernel closes a process's files before it reports the exit. Suspicion of a local process
- * waits this long for the proof, so that the survivor in a group of two doesn't first report that
- * it is cut off.
+ * The kernel closes a process's files before it reports the exit. So a local process isn't
+ * suspected until the proof has had this long to arrive. Otherwise the survivor in a group of two
+ * would briefly report that it has no quorum.
  */
 const PROOF_WAIT_MS: Millis = 100;
 
@@ -81,10 +81,10 @@ export class LivenessMonitor {
   readonly #options: LivenessOptions;
   /** Null if another program has the port. */
   #server: TcpServer | null = null;
-  /** The incoming connections, each with the member that it wants to watch. */
+  /** The incoming connections, each with its `watch` request. */
   readonly #watchers = new Map<TcpConnection, Watch>();
   #self: Omit<Watch, "type"> | null = null;
-  #watched: readonly LivenessConnection[] = [];
+  #outgoing: readonly LivenessConnection[] = [];
 
   constructor(options: LivenessOptions) {
     this.#options = options;
@@ -100,7 +100,7 @@ export class LivenessMonitor {
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
     for (let attempt = 1;; attempt++) {
       const socket = await DatagramSocket.open(udp, handler, this.#options.authenticator);
-      const isLastAttempt = udp.port !== 0 || attempt === MAX_PORTS;
+      const isLastAttempt = udp.port !== 0 || attempt === MAX_PORT_ATTEMPTS;
       if (await this.listen(socket.address) || isLastAttempt) return socket;
       await socket.close();
     }
@@ -132,37 +132,43 @@ export class LivenessMonitor {
    */
   watch(group: number, self: Member, members: readonly Member[]): void {
     this.#self = { group, id: self.id };
-    for (const [connection, watch] of this.#watchers) this.#answer(connection, watch);
-    const at = members.findIndex((member) => isSameMember(member, self));
+    for (const [connection, watch] of this.#watchers) this.#confirmIdentity(connection, watch);
+    const selfIndex = members.findIndex((member) => isSameMember(member, self));
     const { watchedCount = 3 } = this.#options;
-    const others = [...members.slice(at + 1), ...members.slice(0, Math.max(at, 0))];
-    const next = others.slice(0, watchedCount);
-    const before = this.#watched;
-    this.#watched = next.map((member) =>
-      before.find((connection) =>
+    const successors = [
+      ...members.slice(selfIndex + 1),
+      ...members.slice(0, Math.max(selfIndex, 0)),
+    ];
+    const membersToWatch = successors.slice(0, watchedCount);
+    const previousConnections = this.#outgoing;
+    this.#outgoing = membersToWatch.map((member) =>
+      previousConnections.find((connection) =>
         connection.group === group && isSameMember(connection.member, member)
       ) ??
         new LivenessConnection(group, member, this.#options)
     );
-    for (const connection of before) if (!this.#watched.includes(connection)) connection.close();
+    for (const connection of previousConnections) {
+      if (!this.#outgoing.includes(connection)) connection.close();
+    }
   }
 
   /** Stops watching others, and stops identifying as a member. */
   unwatch(): void {
     this.#self = null;
-    for (const connection of this.#watched) connection.close();
-    this.#watched = [];
+    for (const connection of this.#outgoing) connection.close();
+    this.#outgoing = [];
   }
 
   /**
-   * Holds a watcher's connection open, and replies once this process is the member that it wants.
+   * Holds a watcher's connection open, and replies once this process is the member named in
+   * `watch`.
    */
   async hold(connection: TcpConnection, watch: Watch): Promise<void> {
     if (watch.identity !== undefined && hasExited(watch.identity)) {
       await connection.send({ type: "exited" } satisfies Exited);
     }
     this.#watchers.set(connection, watch);
-    this.#answer(connection, watch);
+    this.#confirmIdentity(connection, watch);
     // Drain the input, or closing would send a reset.
     while (await connection.receive() !== undefined);
     this.#watchers.delete(connection);
@@ -173,7 +179,7 @@ export class LivenessMonitor {
     await this.#server?.close();
   }
 
-  #answer(connection: TcpConnection, { group, id }: Watch): void {
+  #confirmIdentity(connection: TcpConnection, { group, id }: Watch): void {
     if (this.#self?.group !== group || this.#self.id !== id) return;
     const identity = ownIdentity();
     void connection.send({ type: "here", ...(identity && { identity }) } satisfies Here);
@@ -198,16 +204,16 @@ export class LivenessMonitor {
 /** The outgoing liveness connection to one member. */
 class LivenessConnection {
   readonly #options: LivenessOptions;
-  readonly #closing = new AbortController();
+  readonly #closeController = new AbortController();
   /**
-   * The member's identity, if the local kernel has shown that process running. An equal scope isn't
-   * enough: virtual machines restored from one snapshot have the same boot ID.
+   * The member's identity, if the local kernel has shown that process running. An equal boot ID
+   * isn't enough, because virtual machines restored from one snapshot share it.
    */
   #localIdentity: ProcessIdentity | null = null;
   /** The member's identity, on whichever machine it runs. */
   #identity: ProcessIdentity | undefined;
   /** Cancels polling the kernel; null while not polling. */
-  #polling: AbortController | null = null;
+  #pollController: AbortController | null = null;
 
   readonly group: number;
   readonly member: Member;
@@ -220,29 +226,29 @@ class LivenessConnection {
   }
 
   close(): void {
-    this.#closing.abort();
+    this.#closeController.abort();
     this.#stopPolling();
   }
 
   async #watch(): Promise<void> {
-    const { signal } = this.#closing;
+    const { signal } = this.#closeController;
     /** Whether the member confirmed its identity and then closed the connection. */
     let hasClosed = false;
-    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+    const backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     while (!signal.aborted) {
-      const since = performance.now();
-      const end = await this.#connect();
+      const startedAt = performance.now();
+      const outcome = await this.#connect();
       if (signal.aborted) return;
-      if (end === "refused" && hasClosed) {
+      if (outcome === "refused" && hasClosed) {
         hasClosed = false;
         this.#options.onSuspect(this.member);
       }
-      if (end === "closed" || end === "broken") {
-        hasClosed = end === "closed";
+      if (outcome === "closed" || outcome === "broken") {
+        hasClosed = outcome === "closed";
         backoff.reset();
         const identity = this.#localIdentity;
         if (identity !== null) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit(identity));
-        if (performance.now() - since > MAX_RETRY_MS) continue;
+        if (performance.now() - startedAt > MAX_BACKOFF_MS) continue;
       }
       await pause(backoff.next(), signal);
     }
@@ -250,8 +256,8 @@ class LivenessConnection {
 
   /** Polls the kernel until the process has exited or answers on a new connection. */
   async #pollForExit(identity: ProcessIdentity): Promise<void> {
-    const { signal } = this.#polling = new AbortController();
-    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+    const { signal } = this.#pollController = new AbortController();
+    const backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     while (!signal.aborted) {
       if (hasExited(identity)) return this.#reportExit();
       await pause(backoff.next(), signal);
@@ -264,8 +270,8 @@ class LivenessConnection {
   }
 
   #stopPolling(): void {
-    this.#polling?.abort();
-    this.#polling = null;
+    this.#pollController?.abort();
+    this.#pollController = null;
   }
 
   /**
@@ -273,7 +279,7 @@ class LivenessConnection {
    * `closed` or `broken` if the member had confirmed its identity, and otherwise `unknown`.
    */
   async #connect(): Promise<"refused" | "closed" | "broken" | "unknown"> {
-    const { signal } = this.#closing;
+    const { signal } = this.#closeController;
     const { group, member: { id, host, port } } = this;
     let connection: TcpConnection;
     try {
@@ -288,11 +294,11 @@ class LivenessConnection {
     const close = () => connection.close();
     signal.addEventListener("abort", close);
     try {
-      const known = this.#identity && { identity: this.#identity };
-      void connection.send({ type: "watch", group, id, ...known } satisfies Watch);
+      const identityField = this.#identity && { identity: this.#identity };
+      void connection.send({ type: "watch", group, id, ...identityField } satisfies Watch);
       const answer = decodeHere(await connection.receive());
       if (answer.type === "exited") {
-        if (known !== undefined) this.#reportExit();
+        if (identityField !== undefined) this.#reportExit();
         return "unknown";
       }
       const identity = this.#identity = answer.identity;

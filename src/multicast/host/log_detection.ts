@@ -5,17 +5,17 @@ import { ProcessKeys } from "../../history/process_keys.ts";
 import { asUtf8 } from "../../os/text_source.ts";
 import { unlessTransient } from "../../os/transient_error.ts";
 
-const SNIFFED_BYTES = 65_536;
+const SNIFF_BYTES = 65_536;
 /** Hidden files, and documents, which may quote events. */
-const NOT_A_LOG = /^\.|^readme\b|\.(md|rst|html?)$/i;
+const NON_LOG_PATTERN = /^\.|^readme\b|\.(md|rst|html?)$/i;
 /** Logs in a compression format that can't be read. */
-const COMPRESSED_LOG =
+const COMPRESSED_LOG_PATTERN =
   /(^\d+|\.(jsonl?|ndjson|csv|tsv|log)(\.\d+)?)\.(zstd?|xz|bz2|lz4|br|zip|7z)$/i;
 
 /** Returns whether a regular file looks like a log, by its name or its first bytes. */
 export async function looksLikeLog(file: string, name: string): Promise<boolean> {
-  if (NOT_A_LOG.test(name)) return false;
-  if (COMPRESSED_LOG.test(name)) return true;
+  if (NON_LOG_PATTERN.test(name)) return false;
+  if (COMPRESSED_LOG_PATTERN.test(name)) return true;
   const chunks = await readHead(file).catch(unlessTransient([]));
   if (isJsonWithEvents(await new Blob(chunks).text())) return true;
   const log = await parseLog(ReadableStream.from(chunks), file, new ProcessKeys(), "?")
@@ -28,9 +28,9 @@ async function readHead(file: string): Promise<Uint8Array<ArrayBuffer>[]> {
   const chunks: Uint8Array<ArrayBuffer>[] = [];
   let length = 0;
   for await (const bytes of asUtf8(handle.readable)) {
-    chunks.push(bytes.slice(0, SNIFFED_BYTES - length));
+    chunks.push(bytes.slice(0, SNIFF_BYTES - length));
     length += bytes.length;
-    if (length >= SNIFFED_BYTES) break;
+    if (length >= SNIFF_BYTES) break;
   }
   return chunks;
 }

@@ -55,8 +55,9 @@ export async function readTrace(
 }
 
 /**
- * Reads the runs of a folder: those in its own logs, or else one run per subfolder, of the order
- * that the subfolder is named after. The folders `round-2`, `round-3`... have such subfolders too.
+ * Reads the runs of a folder. If the folder has logs of its own, those are read. Otherwise each
+ * subfolder is a run of the order that it is named after; the folders `round-2`, `round-3`... have
+ * such subfolders too.
  *
  * Runs are sorted by round, then with known orders first, and then by name.
  *
@@ -67,26 +68,30 @@ export async function readTrace(
  */
 export async function readRuns(dir: string, order: string | null = null): Promise<LoggedRun[]> {
   const files = await listFiles(dir);
-  const own = files.filter(isLog);
-  if (own.length > 0) {
-    return withShadowedFolders(dir, numberRuns(await readFolder(dir, order, own)));
+  const logFiles = files.filter(isLog);
+  if (logFiles.length > 0) {
+    return withShadowedFolders(dir, numberRuns(await readFolder(dir, order, logFiles)));
   }
-  const runs = await readOrders(dir);
+  const runs = await readOrderFolders(dir);
   for (const { name, round } of await listRounds(dir)) {
-    runs.push(...(await readOrders(`${dir}/${name}`)).map((run) => ({ ...run, number: round })));
+    runs.push(
+      ...(await readOrderFolders(`${dir}/${name}`)).map((run) => ({ ...run, number: round })),
+    );
   }
   if (runs.length > 0) return numberRuns(runs);
-  const others = files.filter((name) => OTHER_LOG.test(name));
-  if (others.length === 0) throw new Error(await describeMissing(dir, files));
-  return numberRuns(await readFolder(dir, order, others));
+  const fallbackLogs = files.filter((name) => FALLBACK_LOG_PATTERN.test(name));
+  if (fallbackLogs.length === 0) throw new Error(await describeMissing(dir, files));
+  return numberRuns(await readFolder(dir, order, fallbackLogs));
 }
 
 /** Reports the subfolders that are skipped because the folder has its own logs. */
 async function withShadowedFolders(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
   const folders = await list(dir, ({ isDirectory }) => isDirectory);
-  const hidden = folders.filter((name) => ROUND.test(name) || ORDER_NAMES.includes(name));
+  const shadowedFolders = folders.filter((name) =>
+    ROUND_FOLDER_PATTERN.test(name) || ORDER_NAMES.includes(name)
+  );
   const reason = `Not checked, because ${dir} has logs of its own: give the path of those you want`;
-  const problems = hidden.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
+  const problems = shadowedFolders.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
   return withProblems(runs, problems);
 }
 
@@ -104,24 +109,28 @@ function withProblems(runs: readonly LoggedRun[], problems: readonly Problem[]):
 /** Describes what a folder contains instead of logs. */
 async function describeMissing(dir: string, files: readonly string[]): Promise<string> {
   const folders = await list(dir, ({ isDirectory }) => isDirectory);
-  const found = [...folders.map((name) => `${name}/`), ...files];
-  const only = found.slice(0, MAX_NAMES_SHOWN).join(", ") +
-    (found.length > MAX_NAMES_SHOWN ? "..." : "");
-  return `No logs (*.jsonl, *.csv, *.log) in ${dir}${only === "" ? "" : `, only ${only}`}`;
+  const entryNames = [...folders.map((name) => `${name}/`), ...files];
+  const nameSample = entryNames.slice(0, MAX_NAMES_SHOWN).join(", ") +
+    (entryNames.length > MAX_NAMES_SHOWN ? "..." : "");
+  return `No logs (*.jsonl, *.csv, *.log) in ${dir}${
+    nameSample === "" ? "" : `, only ${nameSample}`
+  }`;
 }
 
-async function readOrders(dir: string): Promise<LoggedRun[]> {
+async function readOrderFolders(dir: string): Promise<LoggedRun[]> {
   const runs: LoggedRun[] = [];
-  for (const name of await listOrders(dir)) {
+  for (const name of await listOrderFolders(dir)) {
     const directory = `${dir}/${name}`;
     const files = await listFiles(directory);
     const logs = files.filter(isLog);
     if (logs.length === 0 && ORDER_NAMES.includes(name)) {
-      for (const file of files.filter((file) => OTHER_LOG.test(file))) {
+      for (const file of files.filter((file) => FALLBACK_LOG_PATTERN.test(file))) {
         if (await isLogLike(directory, file)) logs.push(file);
       }
       for (const file of logs.length === 0 ? files : []) {
-        if (await isLogLike(directory, file)) throw new Error(`${directory}/${file}: ${SKIPPED}`);
+        if (await isLogLike(directory, file)) {
+          throw new Error(`${directory}/${file}: ${SKIPPED_LOG_REASON}`);
+        }
       }
     }
     if (logs.length === 0) continue;
@@ -146,14 +155,20 @@ async function readFolder(
   order: string | null,
   names: readonly string[],
 ): Promise<LoggedRun[]> {
-  const keys = new ProcessKeys();
+  const processNumbering = new ProcessKeys();
   const logs: LogFile[] = [];
   for (const fileName of names) {
     const file = `${directory}/${fileName}`;
     const name = fileStem(fileName);
-    logs.push({ file, name, ...await readLog(file, name, keys) });
+    logs.push({ file, name, ...await readLog(file, name, processNumbering) });
   }
-  const runs = findRuns({ directory, order, logs, keys, facts: await readFacts(directory) });
+  const runs = findRuns({
+    directory,
+    order,
+    logs,
+    keys: processNumbering,
+    facts: await readRunMetadata(directory),
+  });
   const { problems, unseen } = await findSkipped(directory, new Set(names));
   return withProblems(runs.map((run) => ({ ...run, unseen: run.unseen ?? unseen })), problems);
 }
@@ -162,24 +177,25 @@ function fileStem(fileName: string): string {
   return fileName.replace(/(\.gz)?$/i, "").replace(/\.\w+$/, "");
 }
 
-const SKIPPED =
+const SKIPPED_LOG_REASON =
   "Not checked, although it looks like a log: move it away, or save it as .jsonl with one event " +
   "per line, or as .csv";
 
 /**
- * Finds files that look like logs but weren't read. Sets `unseen`, unless such a file only repeats
- * logs that were read, like the raw output that a log was filtered from.
+ * Finds files that look like logs but weren't read. `unseen` then says why the run may be
+ * incomplete. It stays null if such a file only repeats logs that were read, like the raw output
+ * that a log was filtered from.
  */
 async function findSkipped(
   directory: string,
-  read: ReadonlySet<string>,
+  readNames: ReadonlySet<string>,
 ): Promise<{ readonly problems: readonly Problem[]; readonly unseen: string | null }> {
   const problems: Problem[] = [];
   let unseen: string | null = null;
-  let known: ReadonlySet<string> | undefined;
+  let readDigests: ReadonlySet<string> | undefined;
   const entries = await withFileContext(directory, () => Array.fromAsync(Deno.readDir(directory)));
   for (const name of entries.map(({ name }) => name).sort()) {
-    if (read.has(name)) continue;
+    if (readNames.has(name)) continue;
     const file = `${directory}/${name}`;
     const info = await withFileContext(file, () => Deno.stat(file).catch(unlessTransient(null)));
     if (isLog(name) && !info?.isDirectory) {
@@ -191,11 +207,11 @@ async function findSkipped(
       unseen ??= `${file} can't be read`;
     }
     if (!info?.isFile || !await isLogLike(directory, name)) continue;
-    problems.push({ file, line: 0, reason: SKIPPED });
+    problems.push({ file, line: 0, reason: SKIPPED_LOG_REASON });
     if (unseen !== null) continue;
     const digests = await hashLogs(directory, [name]).catch(unlessTransient(new Set<string>()));
     const isCopy = digests.size > 0 &&
-      digests.isSubsetOf(known ??= await hashLogs(directory, read));
+      digests.isSubsetOf(readDigests ??= await hashLogs(directory, readNames));
     if (!isCopy) unseen = `${file} wasn't read`;
   }
   return { problems, unseen };
@@ -211,12 +227,12 @@ async function isLogLike(directory: string, name: string): Promise<boolean> {
 async function hashLogs(directory: string, names: Iterable<string>): Promise<Set<string>> {
   const digests = new Set<string>();
   for (const name of names) {
-    const keys = new ProcessKeys();
-    const { parts } = await readLog(`${directory}/${name}`, fileStem(name), keys);
+    const processNumbering = new ProcessKeys();
+    const { parts } = await readLog(`${directory}/${name}`, fileStem(name), processNumbering);
     for (const journal of parts.flatMap(({ journals }) => journals)) {
       const { kind, sender, seq } = journal.columns();
-      const senders = Array.from(sender, (each) => keys.keyOf(each));
-      const events = [keys.keyOf(journal.process), kind.join(), senders, seq.join()];
+      const senders = Array.from(sender, (process) => processNumbering.keyOf(process));
+      const events = [processNumbering.keyOf(journal.process), kind.join(), senders, seq.join()];
       const bytes = new TextEncoder().encode(JSON.stringify(events));
       digests.add(new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).join());
     }
@@ -224,15 +240,19 @@ async function hashLogs(directory: string, names: Iterable<string>): Promise<Set
   return digests;
 }
 
-async function readLog(file: string, name: string, keys: ProcessKeys): Promise<ParsedLog> {
+async function readLog(
+  file: string,
+  name: string,
+  processNumbering: ProcessKeys,
+): Promise<ParsedLog> {
   return await withFileContext(file, async () => {
     const { readable } = await Deno.open(file);
-    return await parseLog(asUtf8(readable), file, keys, name);
+    return await parseLog(asUtf8(readable), file, processNumbering, name);
   });
 }
 
 /** Reads `run.json`, if it exists. */
-async function readFacts(directory: string): Promise<LogFolder["facts"]> {
+async function readRunMetadata(directory: string): Promise<LogFolder["facts"]> {
   const file = `${directory}/${FACTS_FILE}`;
   try {
     const { size, isFile } = await Deno.stat(file);
@@ -256,13 +276,12 @@ export function isRunFile(name: string): boolean {
 
 const MAX_NAMES_SHOWN = 5;
 
-/** The extensions of logs. */
-const LOG = /\.(jsonl|ndjson|csv|tsv)(\.gz)?$/i;
+const LOG_NAME_PATTERN = /\.(jsonl|ndjson|csv|tsv)(\.gz)?$/i;
 /** Extensions that count as logs only if there are no others. */
-const OTHER_LOG = /^[^.].*\.(log|txt)(\.gz)?$/i;
+const FALLBACK_LOG_PATTERN = /^[^.].*\.(log|txt)(\.gz)?$/i;
 
 function isLog(name: string): boolean {
-  return LOG.test(name) && !name.startsWith(".");
+  return LOG_NAME_PATTERN.test(name) && !name.startsWith(".");
 }
 
 /** Returns the process number in a log's name: 3 for "3.jsonl". */
@@ -279,31 +298,31 @@ export function listFiles(directory: string): Promise<string[]> {
 const ORDER_NAMES: readonly string[] = ORDERS;
 
 /** Folders for rounds after the first. */
-const ROUND = /^round-([1-9]\d{0,5})$/;
+const ROUND_FOLDER_PATTERN = /^round-([1-9]\d{0,5})$/;
 
 /** Lists the folders of the rounds after the first, in order. */
 async function listRounds(directory: string): Promise<{ name: string; round: number }[]> {
   const names = await list(directory, ({ isDirectory }) => isDirectory);
   return names.flatMap((name) => {
-    const round = ROUND.exec(name)?.[1];
+    const round = ROUND_FOLDER_PATTERN.exec(name)?.[1];
     return round === undefined ? [] : [{ name, round: Number(round) }];
   }).sort((a, b) => a.round - b.round);
 }
 
-async function listOrders(directory: string): Promise<string[]> {
+async function listOrderFolders(directory: string): Promise<string[]> {
   const names = (await list(directory, ({ isDirectory }) => isDirectory))
-    .filter((name) => !ROUND.test(name));
+    .filter((name) => !ROUND_FOLDER_PATTERN.test(name));
   const rank = (name: string) => {
-    const known = ORDER_NAMES.indexOf(name);
-    return known < 0 ? ORDER_NAMES.length : known;
+    const index = ORDER_NAMES.indexOf(name);
+    return index < 0 ? ORDER_NAMES.length : index;
   };
   return names.sort((a, b) => rank(a) - rank(b));
 }
 
-/** Returns the sorted names of the entries that match `wanted`, following symbolic links. */
+/** Returns the sorted names of the entries that match `predicate`, following symbolic links. */
 export async function list(
   directory: string,
-  wanted: (info: Deno.FileInfo) => boolean,
+  predicate: (info: Deno.FileInfo) => boolean,
 ): Promise<string[]> {
   return await withFileContext(directory, async () => {
     const names: string[] = [];
@@ -312,7 +331,7 @@ export async function list(
       if (info === null && name.includes("\uFFFD")) {
         throw new Error(`rename ${JSON.stringify(name)}: its name isn't valid UTF-8`);
       }
-      if (info !== null && wanted(info)) names.push(name); // Skip broken links.
+      if (info !== null && predicate(info)) names.push(name); // Skip broken links.
     }
     return names.sort();
   });

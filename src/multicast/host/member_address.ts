@@ -55,8 +55,8 @@ export async function listenAddress(
   if (group.kind === "manager") {
     return listen ?? await defaultListenAddress(group.manager, { authenticator, retry });
   }
-  const listed = listedAddress(name, group.members);
-  return listen ?? listed;
+  const addressInList = listedAddress(name, group.members);
+  return listen ?? addressInList;
 }
 
 /** Returns the address that a member advertises, given that its socket is bound to `bound`. */
@@ -68,8 +68,8 @@ export function advertisedAddress(
   if (advertise !== undefined) return { host: advertise.host, port: advertise.port || bound.port };
   if (group.kind === "manager") return bound;
   // A wildcard address can't be advertised.
-  const isElsewhere = listen !== undefined && !isUnspecified(bound.host);
-  return isElsewhere ? bound : listedAddress(name, group.members);
+  const overridesList = listen !== undefined && !isUnspecified(bound.host);
+  return overridesList ? bound : listedAddress(name, group.members);
 }
 
 /**
@@ -91,7 +91,7 @@ export function isBound({ host, port }: Address, bound: Address): boolean {
 }
 
 function listedAddress(name: string, members: readonly ListedMember[]): Address {
-  const own = members.find((member) => member.name === name);
-  if (own === undefined) throw new RangeError(`${name} is not among the members`);
-  return own.address;
+  const self = members.find((member) => member.name === name);
+  if (self === undefined) throw new RangeError(`${name} is not among the members`);
+  return self.address;
 }

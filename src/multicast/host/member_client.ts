@@ -50,11 +50,11 @@ export async function askMember(
   options.signal?.addEventListener("abort", close);
   try {
     void connection.send(request);
-    const answer = await connection.receive();
-    if (answer === undefined) return { type: "unreachable", reason: "no answer" };
-    const reply = decodeMemberReply(answer);
-    const isOld = reply.type === "error" && reply.reason === OLD_RELEASE_REFUSAL;
-    return isOld ? { type: "error", reason: "it runs an older mpcomm" } : reply;
+    const message = await connection.receive();
+    if (message === undefined) return { type: "unreachable", reason: "no answer" };
+    const reply = decodeMemberReply(message);
+    const isOutdated = reply.type === "error" && reply.reason === OLD_RELEASE_REFUSAL;
+    return isOutdated ? { type: "error", reason: "it runs an older mpcomm" } : reply;
   } catch (error) {
     return { type: "error", reason: `its reply is invalid: ${shortReason(error)}` };
   } finally {

@@ -20,12 +20,12 @@ export type MemberFacts = Pick<StatusReply, "name" | "id" | "title" | "terms" | 
  */
 export function answerRequest(
   request: MemberRequest,
-  facts: MemberFacts,
+  hostFields: MemberFacts,
   group: NamedGroup | null,
   now: Millis,
 ): MemberReply {
-  if (request.type === "status") return buildStatus(facts, group, now);
-  if (request.terms !== facts.terms) {
+  if (request.type === "status") return buildStatus(hostFields, group, now);
+  if (request.terms !== hostFields.terms) {
     return { type: "error", reason: "This process is in another group" };
   }
   if (request.type === "remove") {
@@ -37,11 +37,11 @@ export function answerRequest(
   return { type: "ok" };
 }
 
-function buildStatus(facts: MemberFacts, group: NamedGroup | null, now: Millis): StatusReply {
+function buildStatus(hostFields: MemberFacts, group: NamedGroup | null, now: Millis): StatusReply {
   const status = group?.status(now);
   return {
     type: "status",
-    ...facts,
+    ...hostFields,
     state: status?.state ?? "joining",
     view: group?.view ? toReportedView(group.view) : null,
     waitingFor: status?.waitingFor ?? [],

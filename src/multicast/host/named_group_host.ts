@@ -52,16 +52,16 @@ export type { FormerMember, GroupSource, ListedMember, Presence };
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
 /** How often a leaving member checks whether a state transfer is in progress. */
-const LEAVE_CHECK_MS: Millis = 1000;
+const LEAVE_POLL_INTERVAL_MS: Millis = 1000;
 
 /** How often a joiner with `replace` checks whether it is waiting for its predecessor. */
-const REPLACE_EVERY_MS: Millis = 250;
+const REPLACE_POLL_INTERVAL_MS: Millis = 250;
 
 /**
- * The number of members that a strict member watches. The last survivor on a machine can only
- * continue with proof about all the others.
+ * The number of members to watch if split brain must be prevented. The last survivor on a machine
+ * can only continue with proof about all the others.
  */
-const STRICT_WATCH_COUNT = 15;
+const SPLIT_BRAIN_WATCH_COUNT = 15;
 
 /** The group options that the host supplies. */
 export type GroupContext = Pick<
@@ -76,7 +76,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
    */
   readonly title?: string | undefined;
   readonly order: Order;
-  /** Settings that all members must share. Processes with different terms can't form a group. */
+  /** Settings that all members must share. Processes with different settings can't form a group. */
   readonly terms?: readonly string[];
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
@@ -88,7 +88,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly largerDatagrams?: boolean;
   readonly makeGroup: (context: GroupContext, outbox: NamedGroupOutbox, now: Millis) => Group;
   /**
-   * Whether the member must accept liveness connections, and watches more members itself.
+   * If true, the member must accept liveness connections, and watches more members itself.
    *
    * @default {false}
    */
@@ -110,7 +110,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
   readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
   /** Called when another process that was waiting to join starts the group with an empty state. */
   readonly onFellowBootstrap?: () => void;
-  /** Called at the end of each turn. */
+  /** Called at the end of each event loop turn. */
   readonly onTurn?: (group: Group) => void;
   /**
    * Offered each datagram first, for legacy protocols. Returns true if it consumed the datagram.
@@ -120,7 +120,7 @@ export interface NamedGroupHostOptions<Group extends NamedGroup> extends Address
 
 export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler {
   readonly #options: NamedGroupHostOptions<Group>;
-  readonly #left = Promise.withResolvers<void>();
+  readonly #hasLeft = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
   #sender!: EmulatedSender;
   #network!: GroupNetwork;
@@ -131,22 +131,22 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   #registration: GroupRegistration | null = null;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #id = randomId();
-  /** The hash of the title and the terms. */
-  readonly #terms: number;
+  /** The hash of the title and the shared settings. It is called `terms` on the wire. */
+  readonly #settingsHash: number;
   /** The other possible members of the group. */
   #contacts: readonly Contact[] = [];
-  readonly #notices: DeathNotices;
+  readonly #deathNotices: DeathNotices;
   #routes!: MemberRoutes;
   /** The source of the datagram that is being handled. */
-  #source!: Deno.NetAddr;
-  #replacing: Promise<void> | undefined;
-  readonly #closing = new AbortController();
-  #closed: Promise<void> | undefined;
+  #datagramSource!: Deno.NetAddr;
+  #replacementTask: Promise<void> | undefined;
+  readonly #closeController = new AbortController();
+  #closePromise: Promise<void> | undefined;
   #hasGroupExisted = false;
   /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
-  readonly #fellowJoiners = new Set<number>();
-  /** The ID of the fellow joiner that started the group; 0 if none did. */
-  #founder = 0;
+  readonly #otherJoinerIds = new Set<number>();
+  /** The ID of the other joiner that started the group; 0 if none did. */
+  #founderId = 0;
 
   /**
    * Opens the socket, registers with the manager if there is one, and starts the member.
@@ -158,13 +158,13 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     options: NamedGroupHostOptions<Group>,
   ): Promise<NamedGroupHost<Group>> {
     const host = new NamedGroupHost(options);
-    const address = await listenAddress(options, host.#retry);
+    const address = await listenAddress(options, host.#retryOptions);
     host.#socket = await host.#liveness.open(address, host);
     try {
       if (options.isStrict && !host.#liveness.isListening) {
-        const where = formatAddress(host.address);
+        const addressText = formatAddress(host.address);
         throw new Error(
-          `Another program listens at ${where} on TCP, where members look for this one`,
+          `Another program listens at ${addressText} on TCP, where members look for this one`,
         );
       }
       await host.#start();
@@ -178,18 +178,18 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   private constructor(options: NamedGroupHostOptions<Group>) {
     this.#options = options;
     const { authenticator, isStrict: requiresLiveness } = options;
-    this.#terms = hashNames(prefixedTerms(options));
-    this.#notices = new DeathNotices({
-      terms: this.#terms,
+    this.#settingsHash = hashNames(prefixedSettings(options));
+    this.#deathNotices = new DeathNotices({
+      terms: this.#settingsHash,
       authenticator,
-      signal: this.#closing.signal,
+      signal: this.#closeController.signal,
     });
     this.#liveness = new LivenessMonitor({
       onSuspect: (member) => this.act((group) => group.suspect(member)),
       onExit: (member) => this.act((group) => group.markDead(member)),
-      answer: (request) => this.#answer(request),
+      answer: (request) => this.#handleRequest(request),
       authenticator,
-      ...(requiresLiveness && { watchedCount: STRICT_WATCH_COUNT }),
+      ...(requiresLiveness && { watchedCount: SPLIT_BRAIN_WATCH_COUNT }),
     });
   }
 
@@ -214,14 +214,14 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   }
 
   get isClosed(): boolean {
-    return this.#closed !== undefined;
+    return this.#closePromise !== undefined;
   }
 
   /** The current members in join order, followed by known non-members. */
   get who(): readonly Presence[] {
-    const presences = this.#group?.presences(performance.now()) ?? [];
-    return presences.map(({ path, ...presence }) =>
-      path === undefined ? presence : { ...presence, path: this.#network.withDatagramSize(path) }
+    const statuses = this.#group?.presences(performance.now()) ?? [];
+    return statuses.map(({ path, ...status }) =>
+      path === undefined ? status : { ...status, path: this.#network.withDatagramSize(path) }
     );
   }
 
@@ -229,7 +229,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     return { ...this.#group!.stats, ...this.#socket.counts, malformed: this.malformed };
   }
 
-  /** Applies an action to the group, and schedules a turn to process its effects. */
+  /** Applies an action to the group, and schedules an event loop turn to process its effects. */
   act<Result>(action: (group: Group) => Result): Result {
     const result = action(this.#group!);
     this.#socket.scheduleTurn();
@@ -241,7 +241,6 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.#sender.send(to, datagram);
   }
 
-  /** Counts a malformed datagram. */
   countMalformed(): void {
     this.#network.malformed++;
   }
@@ -253,15 +252,17 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    */
   async leave(): Promise<void> {
     const group = this.#group;
-    if (this.#closed !== undefined || group === null) return;
+    if (this.#closePromise !== undefined || group === null) return;
     this.act(() => group.leave());
-    let isGone = false;
+    let isFlushed = false;
     // The final messages may still be queued in the link emulator; without them the others would
     // wait for a timeout.
-    const gone = this.#left.promise.then(() => this.#sender.drained()).then(() => isGone = true);
+    const flushed = this.#hasLeft.promise.then(() => this.#sender.drained()).then(() =>
+      isFlushed = true
+    );
     let deadline = performance.now() + LEAVE_TIMEOUT_MS;
-    while (!isGone && performance.now() < deadline) {
-      await waitAtMost(LEAVE_CHECK_MS, gone);
+    while (!isFlushed && performance.now() < deadline) {
+      await waitAtMost(LEAVE_POLL_INTERVAL_MS, flushed);
       if (group.isHandingOver) deadline = performance.now() + LEAVE_TIMEOUT_MS;
     }
     if (!group.left) group.abandon();
@@ -269,7 +270,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   /** Closes the member without a graceful leave. */
   close(): Promise<void> {
-    return this.#closed ??= this.#close();
+    return this.#closePromise ??= this.#close();
   }
 
   // --- DatagramHandler
@@ -282,17 +283,17 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     const answer = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (answer !== null) return this.#socket.send(answer, from);
     if (this.#group === null || this.#options.receiveOther?.(bytes)) return;
-    this.#source = from;
+    this.#datagramSource = from;
     this.#network.receive(bytes, this.#group, performance.now());
   }
 
   endTurn(): void {
     const group = this.#group;
-    if (group === null || this.#closed !== undefined) return;
+    if (group === null || this.#closePromise !== undefined) return;
     const now = performance.now();
     group.tick(now);
-    if (group.left) this.#left.resolve();
-    this.#watch(group);
+    if (group.left) this.#hasLeft.resolve();
+    this.#handleViewChange(group);
     this.#options.onTurn?.(group);
     this.#schedule(group.deadline);
   }
@@ -301,7 +302,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    * The retry options for a manager that is down. A chat doesn't retry, because its user prefers an
    * immediate error.
    */
-  get #retry(): Retry | undefined {
+  get #retryOptions(): Retry | undefined {
     const { title, signal, onWarning } = this.#options;
     return title === undefined ? undefined : signal && { signal, onWarning };
   }
@@ -322,7 +323,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       const list = { contacts, isComplete: true, hasExisted: false, dead: [] };
       await this.#join(self, "static", list, isAddressForwarded(this.#options, this.address));
     }
-    if (replace) this.#replacing = this.#replacePredecessor();
+    if (replace) this.#replacementTask = this.#replacePredecessor();
   }
 
   /** Registers, and takes this member's public address from the list. */
@@ -343,13 +344,16 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       onWarning,
     });
     this.#registration = registration;
-    const list = await retryWhileUnavailable(() => registration.read(), this.#retry);
-    const own = list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
-      this.address;
-    const host = own.host.length <= MAX_MEMBER_HOST ? own.host : await resolveHost(own.host);
-    const self = { name, host, port: own.port, id, incarnation: 0 };
+    const list = await retryWhileUnavailable(() => registration.read(), this.#retryOptions);
+    const selfEntry =
+      list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
+        this.address;
+    const host = selfEntry.host.length <= MAX_MEMBER_HOST
+      ? selfEntry.host
+      : await resolveHost(selfEntry.host);
+    const self = { name, host, port: selfEntry.port, id, incarnation: 0 };
     // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
-    await this.#join(self, "open", list, isForwarded || !isBound(own, this.address));
+    await this.#join(self, "open", list, isForwarded || !isBound(selfEntry, this.address));
     const group = this.#group!;
     registration.watch(
       () => group.isSeeking,
@@ -366,20 +370,22 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   ): Promise<void> {
     const { order, authenticator, largerDatagrams = false, link, makeGroup } = this.#options;
     const { contacts } = list;
-    const listed = kind === "static" ? contacts : [];
-    const routes = new MemberRoutes(listed);
+    const staticContacts = kind === "static" ? contacts : [];
+    const routes = new MemberRoutes(staticContacts);
     // Only processes on this machine reach a loopback address.
     const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
-    const roomIn = (bytes: number) => this.#socket.payloadCapacity(bytes);
-    const datagramBytes = roomIn(
+    const payloadCapacity = (bytes: number) => this.#socket.payloadCapacity(bytes);
+    const datagramBytes = payloadCapacity(
       isLocal
         ? await loopbackDatagramBytes((authenticator?.seal ?? null) !== null)
         : PATH_DATAGRAM_BYTES,
     );
-    const larger = largerDatagrams && !isLocal ? largerDatagramBytes(self.host).map(roomIn) : [];
+    const largerSizes = largerDatagrams && !isLocal
+      ? largerDatagramBytes(self.host).map(payloadCapacity)
+      : [];
     const listHash = hashMemberList([
-      ...listed.map(({ name }) => name),
-      ...prefixedTerms(this.#options),
+      ...staticContacts.map(({ name }) => name),
+      ...prefixedSettings(this.#options),
     ]);
     const network = new GroupNetwork({
       order,
@@ -398,13 +404,13 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
       self,
       kind,
       list: listHash,
-      terms: this.#terms,
+      terms: this.#settingsHash,
       isAddressForwarded,
       fragmentBytes: network.fragmentBytes,
       random: new Random([self.id, randomId()]),
       paths: {
         datagramBytes,
-        largerDatagrams: larger,
+        largerDatagrams: largerSizes,
         ...(isLocal ? { isLocal, limits: LOCAL_LIMITS } : {}),
       },
     };
@@ -428,37 +434,37 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
     this.act((group) => {
       for (const contact of dead) group.confirmDead(contact);
       group.setContacts(contacts, isComplete);
-      // A running group needs no proof.
+      // Once this process is a member, the others don't need the proofs.
       if (group.status(performance.now()).state === "member") return;
-      this.#notices.sendProofs(dead, this.#contacts);
+      this.#deathNotices.sendProofs(dead, this.#contacts);
     });
   }
 
   /** Declares the earlier process of this name dead, whenever this one has to wait for it. */
   async #replacePredecessor(): Promise<void> {
     const { name } = this.#options;
-    const { signal } = this.#closing;
+    const { signal } = this.#closeController;
     while (!signal.aborted) {
       const { state, reason, waitingFor } = this.#group!.status(performance.now());
       const isBlocked = reason === "name-conflict" || reason === "outdated" ||
         waitingFor.includes(name);
       if (state === "joining" && isBlocked) {
         this.act((group) => group.remove(name, performance.now()));
-        this.#notices.sendRemoval(name, this.#contacts);
+        this.#deathNotices.sendRemoval(name, this.#contacts);
         // The registration reports a manager that is down, and the next iteration retries.
         await this.#registration?.forget(name).catch(() => {});
       }
-      await pause(REPLACE_EVERY_MS, signal);
+      await pause(REPLACE_POLL_INTERVAL_MS, signal);
     }
   }
 
   /** Handles a request at the TCP port. */
-  #answer(request: unknown): MemberReply {
+  #handleRequest(request: unknown): MemberReply {
     const { name, title = null, positionOf } = this.#options;
     const group = this.#group;
     const position = group === null ? null : positionOf?.(group) ?? null;
-    const facts = { name, id: this.#id, title, terms: this.#terms, position };
-    const reply = answerRequest(decodeMemberRequest(request), facts, group, performance.now());
+    const hostFields = { name, id: this.#id, title, terms: this.#settingsHash, position };
+    const reply = answerRequest(decodeMemberRequest(request), hostFields, group, performance.now());
     if (group !== null) this.#socket.scheduleTurn();
     return reply;
   }
@@ -469,20 +475,20 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
    */
   #observe(message: ViewMessage, list: number): void {
     const { group, body } = message;
-    const { hostname, port } = this.#source;
+    const { hostname, port } = this.#datagramSource;
     this.#routes.recordSource(message, { host: unmapHost(hostname), port }, this.#view);
-    const isWaiting = this.#view === null && this.#fellowJoiners.size < MAX_GROUP_SIZE;
-    if (body.type === "join" && isWaiting) this.#fellowJoiners.add(message.from.id);
+    const isWaiting = this.#view === null && this.#otherJoinerIds.size < MAX_GROUP_SIZE;
+    if (body.type === "join" && isWaiting) this.#otherJoinerIds.add(message.from.id);
     const isOurGroup = body.type === "terms"
-      ? body.terms === this.#terms
+      ? body.terms === this.#settingsHash
       : body.type === "inside" && new GroupNumbers(list).includes(group);
     if (!isOurGroup || !("members" in body)) return;
     const isLoneFounder = message.view === 1 && body.members.length === 1;
-    if (isLoneFounder && this.#fellowJoiners.delete(message.from.id)) {
+    if (isLoneFounder && this.#otherJoinerIds.delete(message.from.id)) {
       this.#options.onFellowBootstrap?.();
-      this.#founder = message.from.id;
+      this.#founderId = message.from.id;
     }
-    if (message.from.id === this.#founder && message.view <= 1) return; // The founder may still refuse to start.
+    if (message.from.id === this.#founderId && message.view <= 1) return; // The founder may still refuse to start.
     this.#hasGroupExisted ||= body.members.every(({ id }) => id !== this.#id);
   }
 
@@ -493,7 +499,7 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
   }
 
   /** Reports a new view to the manager, and opens liveness connections to its members. */
-  #watch({ view, self }: NamedGroup): void {
+  #handleViewChange({ view, self }: NamedGroup): void {
     if (view === this.#view) return;
     this.#hasGroupExisted ||= view === null;
     this.#view = view;
@@ -514,28 +520,28 @@ export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler
 
   async #close(): Promise<void> {
     this.#timer.stop();
-    this.#closing.abort();
-    this.#left.resolve();
+    this.#closeController.abort();
+    this.#hasLeft.resolve();
     this.#group?.abandon();
     this.#sender?.close();
     await Promise.all([
       this.#registration?.close(),
       this.#liveness.close(),
-      this.#notices.settled(),
-      this.#replacing,
+      this.#deathNotices.settled(),
+      this.#replacementTask,
     ]);
     await this.#socket.close();
   }
 }
 
 /**
- * Returns the title and the terms with a slash prefix, so that they can't collide with a member's
- * name.
+ * Returns the title and the shared settings with a slash prefix, so that they can't collide with a
+ * member's name.
  */
-function prefixedTerms(
+function prefixedSettings(
   { title, terms = [] }: Pick<NamedGroupHostOptions<NamedGroup>, "title" | "terms">,
 ): string[] {
-  return [title ?? [], ...terms].flat().map((word) => `/${word}`);
+  return [title ?? [], ...terms].flat().map((setting) => `/${setting}`);
 }
 
 /**

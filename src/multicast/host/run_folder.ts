@@ -35,11 +35,11 @@ import {
 export type { Journal, NetworkTrace, RunFacts };
 
 /** The subfolder for drafts, which readers ignore. */
-const DRAFT = ".unfinished";
+const DRAFT_FOLDER = ".unfinished";
 
 /** How long to wait for another command's lock on the folder. */
 const LOCK_TIMEOUT_MS: Millis = 20_000;
-const POLL_MS: Millis = 50;
+const LOCK_POLL_INTERVAL_MS: Millis = 50;
 
 /** Returns the folder for the runs of a round, counted from 1. */
 export function roundFolder(dir: string, round: number): string {
@@ -54,11 +54,11 @@ export function roundFolder(dir: string, round: number): string {
  * foreign file that would be read as part of the run.
  */
 export async function checkRunFolder(dir: string, orders: readonly string[]): Promise<void> {
-  for (const round of await roundsIn(dir)) {
-    const present = await list(round, ({ isDirectory }) => isDirectory);
-    for (const order of orders.filter((order) => present.includes(order))) {
+  for (const round of await listRoundFolders(dir)) {
+    const subfolders = await list(round, ({ isDirectory }) => isDirectory);
+    for (const order of orders.filter((order) => subfolders.includes(order))) {
       const directory = `${round}/${order}`;
-      await withFolderLock(directory, () => refuseForeign(directory));
+      await withFolderLock(directory, () => checkNoForeignFiles(directory));
     }
   }
 }
@@ -99,12 +99,12 @@ export async function writeRun(
  */
 async function withFolderLock<T>(directory: string, work: () => Promise<T>): Promise<T> {
   using folder = await Deno.open(directory).catch(() => null); // Windows can't open folders.
-  const end = performance.now() + LOCK_TIMEOUT_MS;
+  const deadline = performance.now() + LOCK_TIMEOUT_MS;
   while (folder !== null && !await folder.tryLock(true)) {
-    if (performance.now() > end) {
+    if (performance.now() > deadline) {
       throw new TransientError(`Another command is writing to ${directory}`);
     }
-    await pause(POLL_MS);
+    await pause(LOCK_POLL_INTERVAL_MS);
   }
   return await work();
 }
@@ -122,9 +122,9 @@ async function writeFiles(
     await withFileContext(file, () => writeChunks(file, texts));
     files[name] = (await Deno.stat(file)).size;
   };
-  const all = [...journals];
-  const hasViews = haveChanged(all, facts.processes);
-  for (const journal of all) {
+  const journalList = [...journals];
+  const hasViews = haveChanged(journalList, facts.processes);
+  for (const journal of journalList) {
     const { process, length, views } = journal;
     events[process] = length;
     await write(`${process}.jsonl`, formatJournal(journal, 0, length, hasViews ? views : []));
@@ -140,8 +140,9 @@ async function writeFiles(
  * @throws {Error} naming the path, if that fails.
  */
 export async function beginRun(dir: string, order: string): Promise<string> {
-  const draft = `${dir}/${order}/${DRAFT}`;
-  // If that fails, the new run replaces both, or `finishRun` reports the same obstacle.
+  const draft = `${dir}/${order}/${DRAFT_FOLDER}`;
+  // First finish an interrupted replacement. If that fails, the new run replaces both older ones,
+  // or `commitRun` reports the same error.
   await commitDraft(`${dir}/${order}`).catch(() => {});
   await withFileContext(draft, async () => {
     await removeDraft(draft);
@@ -161,10 +162,10 @@ export async function finishRun(dir: string, order: string): Promise<string> {
   if (!await commitDraft(directory)) {
     throw new Error(`The run left no events, so ${directory} keeps the earlier one`);
   }
-  for (const round of (await roundsIn(dir)).slice(1)) {
+  for (const round of (await listRoundFolders(dir)).slice(1)) {
     if (!(await list(round, ({ isDirectory }) => isDirectory)).includes(order)) continue;
     await removeRun(`${round}/${order}`);
-    await removeDraft(`${round}/${order}/${DRAFT}`);
+    await removeDraft(`${round}/${order}/${DRAFT_FOLDER}`);
     for (const folder of [`${round}/${order}`, round]) {
       await Deno.remove(folder).catch(() => {}); // Fails, as intended, if the folder isn't empty.
     }
@@ -178,7 +179,7 @@ export function isWrittenFile(name: string): boolean {
 }
 
 /** Returns the folders of all rounds, starting with `dir` itself. */
-async function roundsIn(dir: string): Promise<string[]> {
+async function listRoundFolders(dir: string): Promise<string[]> {
   const names = await list(dir, ({ isDirectory }) => isDirectory);
   return [dir, ...names.filter((name) => /^round-\d+$/.test(name)).map((name) => `${dir}/${name}`)];
 }
@@ -189,14 +190,14 @@ async function roundsIn(dir: string): Promise<string[]> {
  * because the new one has no events.
  */
 async function commitDraft(directory: string): Promise<boolean> {
-  const draft = `${directory}/${DRAFT}`;
-  const facts = await readFacts(draft);
-  const older = await readFacts(directory);
-  const keepsOlder = facts !== null && !isWorthKeeping(facts) &&
-    older !== null && isWorthKeeping(older);
+  const draft = `${directory}/${DRAFT_FOLDER}`;
+  const facts = await readMetadataText(draft);
+  const olderFacts = await readMetadataText(directory);
+  const keepsOlder = facts !== null && !hasResults(facts) &&
+    olderFacts !== null && hasResults(olderFacts);
   if (facts !== null && !keepsOlder) {
-    await refuseForeign(directory, `; the new logs are in ${draft}`);
-    if (facts !== older) await removeRun(directory);
+    await checkNoForeignFiles(directory, `; the new logs are in ${draft}`);
+    if (facts !== olderFacts) await removeRun(directory);
     await withFileContext(directory, async () => {
       await Deno.writeTextFile(`${draft}/copy`, facts);
       await Deno.rename(`${draft}/copy`, `${directory}/${FACTS_FILE}`);
@@ -210,7 +211,7 @@ async function commitDraft(directory: string): Promise<boolean> {
 }
 
 /** Returns whether a run has events, or all its processes finished without any. */
-function isWorthKeeping(facts: string): boolean {
+function hasResults(facts: string): boolean {
   const { events, incomplete } = parseObject(facts);
   const hasIncomplete = Array.isArray(incomplete) && incomplete.length > 0;
   return !hasIncomplete || !Array.isArray(events) || events.some(Boolean);
@@ -225,20 +226,20 @@ async function removeDraft(draft: string): Promise<void> {
 }
 
 /** @throws {Error} if a file that mpcomm didn't write would be read as part of the run. */
-async function refuseForeign(directory: string, more = ""): Promise<void> {
-  const own = await ownFiles(directory);
+async function checkNoForeignFiles(directory: string, messageSuffix = ""): Promise<void> {
+  const ownNames = await listOwnFiles(directory);
   const names = (await listFiles(directory)).filter(isRunFile);
-  const foreign = names.find((name) => !own.includes(name));
+  const foreign = names.find((name) => !ownNames.includes(name));
   if (foreign === undefined) return;
   throw new Error(
     `${directory}/${foreign} isn't as mpcomm wrote it, and would be read as a part of the new run: ` +
-      `move it away, or use another folder${more}`,
+      `move it away, or use another folder${messageSuffix}`,
   );
 }
 
 /** Removes the files of a run that mpcomm wrote. */
 async function removeRun(directory: string): Promise<void> {
-  for (const name of await ownFiles(directory)) {
+  for (const name of await listOwnFiles(directory)) {
     await withFileContext(`${directory}/${name}`, () => Deno.remove(`${directory}/${name}`));
   }
 }
@@ -247,19 +248,19 @@ async function removeRun(directory: string): Promise<void> {
  * Lists the unmodified files that mpcomm wrote in a run's folder. `run.json` proves their origin,
  * so it comes last.
  */
-async function ownFiles(directory: string): Promise<string[]> {
-  const facts = parseObject(await readFacts(directory) ?? "{}");
+async function listOwnFiles(directory: string): Promise<string[]> {
+  const facts = parseObject(await readMetadataText(directory) ?? "{}");
   const { files, events, version } = facts;
   // A hand-written run.json doesn't have these fields.
   if (!isObject(files) && !(Array.isArray(events) && typeof version === "string")) return [];
-  const own: string[] = [];
+  const ownNames: string[] = [];
   for (const name of await listFiles(directory)) {
-    if (name !== FACTS_FILE && await isOwn(directory, name, facts)) own.push(name);
+    if (name !== FACTS_FILE && await isOwnFile(directory, name, facts)) ownNames.push(name);
   }
-  return [...own, FACTS_FILE];
+  return [...ownNames, FACTS_FILE];
 }
 
-async function isOwn(directory: string, name: string, facts: JsonObject): Promise<boolean> {
+async function isOwnFile(directory: string, name: string, facts: JsonObject): Promise<boolean> {
   const file = `${directory}/${name}`;
   if (isObject(facts.files)) return facts.files[name] === (await Deno.stat(file)).size;
   // Release b6ae84b records event counts instead of file sizes.
@@ -272,13 +273,13 @@ async function isOwn(directory: string, name: string, facts: JsonObject): Promis
 async function countLines(file: string): Promise<number> {
   let count = 0;
   for await (const bytes of (await Deno.open(file)).readable) {
-    for (let at = -1; (at = bytes.indexOf(10, at + 1)) >= 0;) count++;
+    for (let offset = -1; (offset = bytes.indexOf(10, offset + 1)) >= 0;) count++;
   }
   return count;
 }
 
 /** Returns the text of a folder's `run.json`, or null if it is missing or incomplete. */
-async function readFacts(directory: string): Promise<string | null> {
+async function readMetadataText(directory: string): Promise<string | null> {
   const file = `${directory}/${FACTS_FILE}`;
   const bytes = await withFileContext(
     file,

@@ -53,7 +53,7 @@ const parser = merge(
       "--region",
       region(),
       "The region of this process, for reports; with --topology, one of its regions (default: " +
-        "assigned in turn)",
+        "assigned round-robin)",
     ),
   }),
   secretOptions,

@@ -41,7 +41,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   const authenticator = await createAuthenticator(options, terminal);
   const log = await openLog(options, terminal);
   const replaced = Promise.withResolvers<void>();
-  let code = 0;
+  let exitCode = 0;
   const listen = options.listen ?? await defaultListenAddress(options.manager, { authenticator });
   const peer = await PeerHost.open({
     listen,
@@ -52,7 +52,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     authenticator,
     onEvent: (event) => {
       if (log !== null) recordRun(event, log, terminal);
-      report(event, terminal);
+      printEvent(event, terminal);
     },
   });
   try {
@@ -86,8 +86,15 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, options.manager, terminal);
       serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
-      const replacement = replaced.promise.then(() => peer.untilIdle()).then(() => code = 1);
-      await Promise.race([signals.untilStopped(), stopAtEndOfInput(), peer.quit, replacement]);
+      const exitOnReplacement = replaced.promise.then(() => peer.untilIdle()).then(() =>
+        exitCode = 1
+      );
+      await Promise.race([
+        signals.untilStopped(),
+        stopAtEndOfInput(),
+        peer.quit,
+        exitOnReplacement,
+      ]);
     } finally {
       await registration.close();
     }
@@ -96,7 +103,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     await log?.close();
   }
   warnAboutMalformed(peer.malformedConnections, terminal);
-  return log?.hasFailed ? 1 : signals.exitCode(code);
+  return log?.hasFailed ? 1 : signals.exitCode(exitCode);
 }
 
 async function readTopology(options: PeerOptions, terminal: Terminal): Promise<Topology | null> {
@@ -145,7 +152,7 @@ function recordRun(event: PeerEvent, log: JournalFile, terminal: Terminal): void
   }
 }
 
-function report(event: PeerEvent, terminal: Terminal): void {
+function printEvent(event: PeerEvent, terminal: Terminal): void {
   switch (event.type) {
     case "started": {
       const { order, process, size, joins } = event;
@@ -156,8 +163,10 @@ function report(event: PeerEvent, terminal: Terminal): void {
     }
     case "progress": {
       const { order, multicast, delivered, slow } = event;
-      const why = slow.length === 0 ? "" : `, held up by ${nameList(slow)}`;
-      return terminal.progress(`${order}: ${multicast} multicast, ${delivered} delivered${why}`);
+      const bottleneckNote = slow.length === 0 ? "" : `, held up by ${nameList(slow)}`;
+      return terminal.progress(
+        `${order}: ${multicast} multicast, ${delivered} delivered${bottleneckNote}`,
+      );
     }
     case "ended": {
       const { complete } = event;
@@ -169,8 +178,10 @@ function report(event: PeerEvent, terminal: Terminal): void {
     case "view": {
       const { number, members, left } = event;
       terminal.event({ event: "view", number, members, left });
-      const gone = left.map(({ name, why }) => ` without ${name}, ${DEPARTURES[why]}`);
-      terminal.print(`The group continues${gone.join(" and")}: ${members.join(", ")}`);
+      const departures = left.map(({ name, why: bottleneckNote }) =>
+        ` without ${name}, ${DEPARTURE_REASONS[bottleneckNote]}`
+      );
+      terminal.print(`The group continues${departures.join(" and")}: ${members.join(", ")}`);
       return;
     }
     case "halted": {
@@ -189,7 +200,7 @@ function report(event: PeerEvent, terminal: Terminal): void {
   }
 }
 
-const DEPARTURES = {
+const DEPARTURE_REASONS = {
   left: "which has left",
   ended: "which has exited",
   silent: "which was silent",

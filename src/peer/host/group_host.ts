@@ -31,39 +31,42 @@ import { WallClock } from "../../os/wall_clock.ts";
 import { MemberLinks } from "./member_links.ts";
 import { Payloads } from "./payload.ts";
 
-/** The first process number that takes two bytes. */
+/** Process numbers from this value up take two bytes, the first of which has this bit set. */
 const TWO_BYTE_FLAG = 0x80;
 
-/** Encodes all deliveries in a journal. */
+/**
+ * Encodes a journal's deliveries, which are the state that joiners receive. Each sender's messages
+ * are delivered in order, so the list of senders is enough.
+ */
 function saveDeliveries(journal: Journal): Uint8Array {
   const { kind, sender } = journal.columns();
   const state = new Uint8Array(2 * kind.length);
-  let at = 0;
+  let offset = 0;
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] !== DELIVER) continue;
     const process = sender[i]!;
-    if (process >= TWO_BYTE_FLAG) state[at++] = TWO_BYTE_FLAG | (process >>> 7);
-    state[at++] = process & 0x7f;
+    if (process >= TWO_BYTE_FLAG) state[offset++] = TWO_BYTE_FLAG | (process >>> 7);
+    state[offset++] = process & 0x7f;
   }
-  return state.slice(0, at);
+  return state.slice(0, offset);
 }
 
 /** Appends the deliveries that the journal is missing, and returns their count per sender. */
 function restoreDeliveries(journal: Journal, state: Uint8Array): readonly number[] {
   const { kind, sender } = journal.columns();
-  const own = new Array<number>(MAX_GROUP_SIZE).fill(0);
-  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) own[sender[i]!]!++;
+  const existingCounts = new Array<number>(MAX_GROUP_SIZE).fill(0);
+  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) existingCounts[sender[i]!]!++;
   const counts = new Array<number>(MAX_GROUP_SIZE).fill(0);
-  for (let at = 0; at < state.length; at++) {
-    const first = state[at]!;
-    const process: ProcessId = first < TWO_BYTE_FLAG
-      ? first
-      : (first & 0x7f) << 7 | (state[++at] ?? 0);
+  for (let offset = 0; offset < state.length; offset++) {
+    const firstByte = state[offset]!;
+    const process: ProcessId = firstByte < TWO_BYTE_FLAG
+      ? firstByte
+      : (firstByte & 0x7f) << 7 | (state[++offset] ?? 0);
     if (process >= MAX_GROUP_SIZE) break; // A valid state never has such a number.
     const seq = ++counts[process]!;
-    if (seq > own[process]!) journal.deliver(process, seq, NaN, NaN);
+    if (seq > existingCounts[process]!) journal.deliver(process, seq, NaN, NaN);
   }
-  return counts.map((count, process) => Math.max(0, count - own[process]!));
+  return counts.map((count, process) => Math.max(0, count - existingCounts[process]!));
 }
 
 /** The maximum number of multicasts in one turn of the event loop. */
@@ -73,7 +76,7 @@ const MAX_MULTICASTS_PER_TURN = 512;
  * The interval for measuring round trips, if the workload needs them and messages aren't
  * acknowledged.
  */
-const MEASURE_EVERY_MS: Millis = 1000;
+const RTT_PROBE_INTERVAL_MS: Millis = 1000;
 
 export interface GroupHostOptions extends Load {
   /** Distinguishes this run's datagrams from others. */
@@ -91,7 +94,8 @@ export interface GroupHostOptions extends Load {
    */
   readonly patienceMs?: Millis | undefined;
   /**
-   * Whether all members support probes, side ports and notices. Implied by `failureTimeoutMs`.
+   * Whether all members support path probes, side ports and rate reports. Implied by
+   * `failureTimeoutMs`.
    *
    * @default {false}
    */
@@ -136,21 +140,21 @@ export class GroupHost {
   readonly #hasViewChanges: boolean;
   readonly #completed = Promise.withResolvers<void>();
   readonly #recorder: Recorder;
-  readonly #sentBefore: { readonly datagrams: number; readonly bytes: number };
+  readonly #initialCounts: { readonly datagrams: number; readonly bytes: number };
   readonly #clock = new WallClock();
   readonly #startedAt: Millis = performance.now();
   #now: Millis = this.#startedAt;
   /** `#now` on the wall clock. */
-  #at: Millis = this.#clock.at(this.#now);
+  #wallNow: Millis = this.#clock.at(this.#now);
   readonly #timer = new WakeUpTimer(() => this.endTurn());
-  readonly #closing = new AbortController();
-  #measureAt: Millis = Infinity;
-  #stays: boolean;
+  readonly #closeController = new AbortController();
+  #nextRttProbeAt: Millis = Infinity;
+  #awaitsStop: boolean;
   #isComplete = false;
   /** The number of this process's own messages that it has delivered. */
-  #ownDelivered = 0;
+  #ownDeliveredCount = 0;
   /** The number of deliveries that came by state transfer, recorded with the next view. */
-  #restored = 0;
+  #restoredCount = 0;
 
   /** This process's events; null if no log is kept. */
   readonly journal: Journal | null;
@@ -183,9 +187,9 @@ export class GroupHost {
       : largerDatagramBytes(members[self]!.host).map((bytes) => socket.payloadCapacity(bytes));
     this.#options = options;
     this.#socket = socket;
-    this.#sentBefore = { ...socket.counts };
+    this.#initialCounts = { ...socket.counts };
     this.#hasViewChanges = options.patienceMs !== undefined && order !== "none" && log;
-    this.#stays = this.#hasViewChanges && options.stays === true;
+    this.#awaitsStop = this.#hasViewChanges && options.stays === true;
     this.#links = new MemberLinks(
       {
         run,
@@ -206,7 +210,7 @@ export class GroupHost {
     });
     this.#payloads = new Payloads(payloadBytes);
     this.#workload = new Workload(options, workloadRandom(seed, self));
-    if (order === "none" && options.outstanding !== null) this.#measureAt = -Infinity;
+    if (order === "none" && options.outstanding !== null) this.#nextRttProbeAt = -Infinity;
     // Reserve two events per message: each one is received and delivered everywhere.
     this.journal = log ? Journal.withCapacity(self, 2 * size * options.messages) : null;
     this.digest = log ? null : new DeliveryDigest(self, size);
@@ -223,7 +227,7 @@ export class GroupHost {
         largerDatagrams,
         ...(isOneMachine ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
       },
-      this.#outbox(),
+      this.#createOutbox(),
     );
     if (options.joins) this.#group.join(members, run);
     else this.#group.create(run, members, this.#now);
@@ -241,8 +245,8 @@ export class GroupHost {
   }
 
   /** Returns the group's stats, including the counts from earlier runs. */
-  stats(before: GroupCounts): GroupStats {
-    return collectGroupStats(this.#group, before);
+  stats(earlierCounts: GroupCounts): GroupStats {
+    return collectGroupStats(this.#group, earlierCounts);
   }
 
   /** The paths to the other members. */
@@ -270,12 +274,12 @@ export class GroupHost {
 
   /** Datagrams sent in this run. */
   get datagrams(): number {
-    return this.#socket.counts.datagrams - this.#sentBefore.datagrams;
+    return this.#socket.counts.datagrams - this.#initialCounts.datagrams;
   }
 
   /** Bytes in the datagrams sent in this run. */
   get bytes(): number {
-    return this.#socket.counts.bytes - this.#sentBefore.bytes;
+    return this.#socket.counts.bytes - this.#initialCounts.bytes;
   }
 
   /**
@@ -288,7 +292,7 @@ export class GroupHost {
 
   /** Called when no more faults are planned, so that the run can end after the last own message. */
   stop(): void {
-    this.#stays = false;
+    this.#awaitsStop = false;
     this.#socket.scheduleTurn();
   }
 
@@ -309,7 +313,7 @@ export class GroupHost {
 
   /** Delays a crash notification by the emulated link's latency, as a real network would. */
   async #afterLinkDelay(member: Member, notify: () => void): Promise<void> {
-    const { signal } = this.#closing;
+    const { signal } = this.#closeController;
     const delayMs = this.#links.exitDetectionMs(member);
     if (delayMs > 0) await pause(delayMs, signal);
     if (signal.aborted || !this.#hasViewChanges) return;
@@ -319,7 +323,7 @@ export class GroupHost {
 
   /** Leaves the run. The journal or digest remains available. */
   close(): void {
-    this.#closing.abort();
+    this.#closeController.abort();
     this.#options.liveness?.unwatch();
     this.#links.close();
     this.#timer.stop();
@@ -327,14 +331,14 @@ export class GroupHost {
 
   /** Handles a datagram. Datagrams of other runs are ignored. */
   receive(bytes: Uint8Array): void {
-    if (this.#closing.signal.aborted || this.#links.receive(bytes)) return;
+    if (this.#closeController.signal.aborted || this.#links.receive(bytes)) return;
     this.#updateClock();
     this.#network.receive(bytes, this.#group, this.#now);
   }
 
   /** Runs the work that is due, and sets the timer for the next deadline. */
   endTurn(): void {
-    if (this.#closing.signal.aborted) return;
+    if (this.#closeController.signal.aborted) return;
     this.#updateClock();
     // Deliver first and multicast afterwards, so that acknowledgements are piggybacked.
     const isDue = this.#group.deadline <= this.#now;
@@ -353,7 +357,7 @@ export class GroupHost {
 
   #updateClock(): void {
     this.#now = performance.now();
-    this.#at = this.#clock.at(this.#now);
+    this.#wallNow = this.#clock.at(this.#now);
   }
 
   /**
@@ -363,13 +367,13 @@ export class GroupHost {
   #accepts(from: Member, message: ViewMessage | null): boolean {
     if (this.#links.isCut(from)) return false;
     if (message === null) return true;
-    const isOver = this.#isComplete && message.body.type === "join";
-    return this.#hasViewChanges && message.group === this.#options.run && !isOver;
+    const isLateJoin = this.#isComplete && message.body.type === "join";
+    return this.#hasViewChanges && message.group === this.#options.run && !isLateJoin;
   }
 
   // --- the group
 
-  #outbox(): ViewSyncOutbox {
+  #createOutbox(): ViewSyncOutbox {
     const network = this.#network;
     return {
       open: (...channel) => network.open(...channel),
@@ -379,9 +383,9 @@ export class GroupHost {
         if (this.#hasViewChanges) network.sendViewMessage(to, message);
       },
       multicasted: (seq, time, sizeBytes) => {
-        this.#recorder.multicast(seq, time, this.#at, sizeBytes);
+        this.#recorder.multicast(seq, time, this.#wallNow, sizeBytes);
       },
-      received: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#at),
+      received: (sender, seq, time) => this.#recorder.receive(sender, seq, time, this.#wallNow),
       deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
       save: () => saveDeliveries(this.journal!),
       restore: (state) => this.#restore(state),
@@ -393,20 +397,20 @@ export class GroupHost {
     if (sender === this.#options.self) {
       // Without a total order, a process delivers its own messages immediately. After an exclusion
       // they are delivered again, so skip those.
-      if (this.#hasViewChanges && seq <= this.#ownDelivered) return;
-      this.#ownDelivered = seq;
+      if (this.#hasViewChanges && seq <= this.#ownDeliveredCount) return;
+      this.#ownDeliveredCount = seq;
       this.#workload.delivered(this.#now, this.#group.roundTripMs);
     }
-    this.#recorder.deliver(sender, seq, time, this.#at);
+    this.#recorder.deliver(sender, seq, time, this.#wallNow);
     if (!this.#payloads.check(sender, seq, payload)) this.corrupted++;
   }
 
   /** Applies a state transfer: the deliveries that this process missed. */
   #restore(state: Uint8Array): void {
     const restoredCounts = restoreDeliveries(this.journal!, state);
-    this.#restored = sum(restoredCounts);
+    this.#restoredCount = sum(restoredCounts);
     const restoredOwn = restoredCounts[this.#options.self]!;
-    this.#ownDelivered += restoredOwn;
+    this.#ownDeliveredCount += restoredOwn;
     for (let i = restoredOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);
   }
 
@@ -419,14 +423,14 @@ export class GroupHost {
     if (this.#isComplete) return; // The log is being handed over.
     this.journal!.view({
       after: this.journal!.length,
-      restored: this.#restored,
+      restored: this.#restoredCount,
       number: event.number,
       members: event.members.map(({ id }) => id),
       left: event.left.map(({ member, why }) => ({ process: member.id, why })),
-      since: this.#at - (this.#now - Math.max(event.since, this.#startedAt)),
-      at: this.#at,
+      since: this.#wallNow - (this.#now - Math.max(event.since, this.#startedAt)),
+      at: this.#wallNow,
     });
-    this.#restored = 0;
+    this.#restoredCount = 0;
   }
 
   // --- the workload
@@ -439,9 +443,9 @@ export class GroupHost {
     const group = this.#group;
     if (!group.ready) return false;
     this.#workload.begin(this.#now);
-    if (this.#measureAt <= this.#now && this.#workload.left > 0) {
+    if (this.#nextRttProbeAt <= this.#now && this.#workload.left > 0) {
       group.measureRoundTrips(this.#now);
-      this.#measureAt = this.#now + MEASURE_EVERY_MS;
+      this.#nextRttProbeAt = this.#now + RTT_PROBE_INTERVAL_MS;
     }
     let count = 0;
     while (
@@ -453,7 +457,7 @@ export class GroupHost {
       group.multicast(payload, this.#now);
       count++;
     }
-    if (this.#workload.left === 0 && !this.#stays && group.state === "running") {
+    if (this.#workload.left === 0 && !this.#awaitsStop && group.state === "running") {
       group.stop(this.#now);
       count++;
     }

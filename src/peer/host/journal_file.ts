@@ -1,14 +1,14 @@
 /**
  * A process's own log file: the events of its runs, appended as JSON lines while they happen.
  *
- * Each run is enclosed by two marks:
+ * Each run is enclosed by two markers:
  *
  * ```json
  * {"event":"start","run":"1234567890ab","order":"lamport","process":0,"peers":3,"name":"a"}
  * {"event":"end","run":"1234567890ab","process":0,"complete":true}
  * ```
  *
- * A missing end mark means that the process was killed, or the disk was full. The run never waits
+ * A missing end marker means that the process was killed, or the disk was full. The run never waits
  * for the file.
  */
 
@@ -20,15 +20,15 @@ import { fileReason } from "../../os/files.ts";
 import { checkWritable } from "../../os/new_paths.ts";
 import { pause } from "../../os/pause.ts";
 
-/** The flush interval. A killed process loses the events since the last flush. */
-const FLUSH_MS: Millis = 200;
+/** A killed process loses the events since the last flush. */
+const FLUSH_INTERVAL_MS: Millis = 200;
 
 /** A single write that takes longer than this causes a warning. */
-const SLOW_MS: Millis = 3000;
+const SLOW_WRITE_MS: Millis = 3000;
 
 const NEWLINE = "\n".charCodeAt(0);
 
-/** The fields of a run's start mark. */
+/** The fields of a run's start marker. */
 export interface LoggedRunStart {
   /** The run's number, the same at all its processes. */
   readonly run: number;
@@ -47,20 +47,18 @@ interface OpenRun extends LoggedRunStart {
   isComplete: boolean;
 }
 
-/** A file open for appending. */
 export class JournalFile {
   readonly #path: string;
   /** Null until the file is created. */
   #file: Deno.FsFile | null;
   readonly #onWarning: (reason: string) => void;
   readonly #encoder = new TextEncoder();
-  readonly #open = new Map<Journal, OpenRun>();
-  #written: Promise<void> = Promise.resolve();
+  readonly #openRuns = new Map<Journal, OpenRun>();
+  #writeQueue: Promise<void> = Promise.resolve();
   /** Whether the file ends with an incomplete line. */
   #isMidLine: boolean;
-  #isSlow = false;
+  #hasWarnedSlow = false;
 
-  /** Whether any write has failed. */
   hasFailed = false;
 
   /**
@@ -76,7 +74,7 @@ export class JournalFile {
       if (file === null) await checkWritable(dirname(path));
       return new JournalFile(path, file, onWarning, file !== null && await endsMidLine(path));
     } catch (error) {
-      throw new Error(cannotWrite(path, error), { cause: error });
+      throw new Error(describeWriteError(path, error), { cause: error });
     }
   }
 
@@ -102,30 +100,30 @@ export class JournalFile {
     try {
       this.#ensureOpen();
     } catch (error) {
-      throw new Error(cannotWrite(this.#path, error), { cause: error });
+      throw new Error(describeWriteError(this.#path, error), { cause: error });
     }
   }
 
-  /** Starts writing a run, after any earlier ones, until {@linkcode end} is called. */
+  /** Starts writing a run, after any earlier ones, until {@linkcode endRun} is called. */
   begin(start: LoggedRunStart, journal: Journal): void {
     const run = { ...start, journal, ended: new AbortController(), isComplete: false };
-    this.#open.set(journal, run);
-    this.#written = this.#written.then(() => this.#writeRun(run));
+    this.#openRuns.set(journal, run);
+    this.#writeQueue = this.#writeQueue.then(() => this.#writeRun(run));
   }
 
   /** Ends a run, whose journal must no longer grow. `isComplete` means that it wasn't cut short. */
   end(journal: Journal, isComplete: boolean): void {
-    const run = this.#open.get(journal);
+    const run = this.#openRuns.get(journal);
     if (run === undefined) return;
-    this.#open.delete(journal);
+    this.#openRuns.delete(journal);
     run.isComplete = isComplete;
     run.ended.abort();
   }
 
   /** Flushes all runs and closes the file. */
   async close(): Promise<void> {
-    for (const journal of this.#open.keys()) this.end(journal, false);
-    await this.#written;
+    for (const journal of this.#openRuns.keys()) this.end(journal, false);
+    await this.#writeQueue;
     this.#file?.close();
   }
 
@@ -137,23 +135,25 @@ export class JournalFile {
     const { journal, ended, order, process, size, name } = open;
     const run = open.run.toString(16).padStart(12, "0");
     try {
-      await this.#write(line({ event: "start", run, order, process, peers: size, name }));
-      let written = 0;
+      await this.#write(toJsonLine({ event: "start", run, order, process, peers: size, name }));
+      let writtenEvents = 0;
       let writtenViews = 0;
       while (true) {
-        const isOver = ended.signal.aborted;
+        const hasEnded = ended.signal.aborted;
         const length = journal.length;
         const views = journal.views.slice(writtenViews);
-        for (const text of formatJournal(journal, written, length, views)) await this.#write(text);
-        written = length;
+        for (const text of formatJournal(journal, writtenEvents, length, views)) {
+          await this.#write(text);
+        }
+        writtenEvents = length;
         writtenViews += views.length;
-        if (isOver) break;
-        await pause(FLUSH_MS, ended.signal);
+        if (hasEnded) break;
+        await pause(FLUSH_INTERVAL_MS, ended.signal);
       }
-      await this.#write(line({ event: "end", run, process, complete: open.isComplete }));
+      await this.#write(toJsonLine({ event: "end", run, process, complete: open.isComplete }));
     } catch (error) {
       this.hasFailed = true;
-      this.#onWarning(cannotWrite(this.#path, error));
+      this.#onWarning(describeWriteError(this.#path, error));
     }
   }
 
@@ -161,10 +161,12 @@ export class JournalFile {
   async #write(text: string): Promise<void> {
     const bytes = this.#encoder.encode(this.#isMidLine ? `\n${text}` : text);
     this.#isMidLine = true;
-    const timer = setTimeout(() => this.#warnSlow(), SLOW_MS);
+    const timer = setTimeout(() => this.#warnSlow(), SLOW_WRITE_MS);
     try {
       const file = this.#ensureOpen();
-      for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+      for (let offset = 0; offset < bytes.length;) {
+        offset += await file.write(bytes.subarray(offset));
+      }
     } finally {
       clearTimeout(timer);
     }
@@ -172,17 +174,17 @@ export class JournalFile {
   }
 
   #warnSlow(): void {
-    if (this.#isSlow) return;
-    this.#isSlow = true;
+    if (this.#hasWarnedSlow) return;
+    this.#hasWarnedSlow = true;
     this.#onWarning(`writing ${this.#path} is slow: the log is behind the run`);
   }
 }
 
-function line(event: Readonly<Record<string, unknown>>): string {
+function toJsonLine(event: Readonly<Record<string, unknown>>): string {
   return `${JSON.stringify(event)}\n`;
 }
 
-function cannotWrite(path: string, error: unknown): string {
+function describeWriteError(path: string, error: unknown): string {
   return `Cannot write ${path}: ${fileReason(error)}`;
 }
 
@@ -202,9 +204,9 @@ async function endsMidLine(path: string): Promise<boolean> {
   try {
     using file = await Deno.open(path);
     await file.seek(-1, Deno.SeekMode.End);
-    const last = new Uint8Array(1);
-    await file.read(last);
-    return last[0] !== NEWLINE;
+    const lastByte = new Uint8Array(1);
+    await file.read(lastByte);
+    return lastByte[0] !== NEWLINE;
   } catch {
     return true; // The file may be write-only; an extra empty line is harmless.
   }

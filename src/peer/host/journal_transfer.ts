@@ -32,7 +32,7 @@ export class JournalTransfer {
   readonly #journal: Journal;
   readonly #receiver: LogReceiver;
   /** The numbers of events and views sent so far. */
-  #sent = 0;
+  #sentEvents = 0;
   #sentViews = 0;
 
   constructor(journal: Journal, receiver: LogReceiver) {
@@ -41,18 +41,18 @@ export class JournalTransfer {
   }
 
   /**
-   * Streams new events periodically, until `events` have been sent or `stop` is called. Skips an
+   * Streams new events periodically, until `maxEvents` have been sent or `stop` is called. Skips an
    * interval while the previous batch is still being sent.
    */
-  stream(events: number): { stop(): void } {
-    if (events === 0) return { stop() {} };
+  stream(maxEvents: number): { stop(): void } {
+    if (maxEvents === 0) return { stop() {} };
     let isSending = false;
     const timer = setInterval(async () => {
       if (isSending) return;
       isSending = true;
-      await this.#sendUpTo(events);
+      await this.#sendUpTo(maxEvents);
       isSending = false;
-      if (this.#sent >= events) clearInterval(timer);
+      if (this.#sentEvents >= maxEvents) clearInterval(timer);
     }, LIVE_INTERVAL_MS);
     return { stop: () => clearInterval(timer) };
   }
@@ -63,27 +63,29 @@ export class JournalTransfer {
    * @returns False if the connection ended first.
    */
   async sendRest(): Promise<boolean> {
-    for (const part of this.#unsent()) if (!await this.#receiver.send(part)) return false;
+    for (const message of this.#unsentMessages()) {
+      if (!await this.#receiver.send(message)) return false;
+    }
     return true;
   }
 
   /** Queues all current events before the journal can grow, and waits until they are sent. */
   async #sendUpTo(events: number): Promise<void> {
     let last: Promise<boolean> | undefined;
-    for (const part of this.#unsent(events)) last = this.#receiver.send(part);
+    for (const message of this.#unsentMessages(events)) last = this.#receiver.send(message);
     await last;
   }
 
   /** Yields the unsent events and views, up to event number `until`. */
-  *#unsent(until = Infinity): Generator<Log | ViewInstalled> {
+  *#unsentMessages(until = Infinity): Generator<Log | ViewInstalled> {
     for (;;) {
       const view = this.#journal.views[this.#sentViews];
       const end = Math.min(until, view?.after ?? Infinity);
-      for (const chunk of journalChunks(this.#journal, this.#sent, end)) {
-        this.#sent += chunk.kind.length;
+      for (const chunk of journalChunks(this.#journal, this.#sentEvents, end)) {
+        this.#sentEvents += chunk.kind.length;
         yield chunk;
       }
-      if (view === undefined || this.#sent < view.after) return;
+      if (view === undefined || this.#sentEvents < view.after) return;
       this.#sentViews++;
       yield { type: "view", ...view };
     }
@@ -114,11 +116,11 @@ export function* journalChunks(
     yield {
       type: "log",
       kind: kind.subarray(from, to),
-      sender: bytesOf(sender.subarray(from, to)),
-      seq: bytesOf(seq.subarray(from, to)),
-      time: bytesOf(time.subarray(from, to)),
-      at: bytesOf(at.subarray(from, to)),
-      size: bytesOf(size.subarray(from, to)),
+      sender: asBytes(sender.subarray(from, to)),
+      seq: asBytes(seq.subarray(from, to)),
+      time: asBytes(time.subarray(from, to)),
+      at: asBytes(at.subarray(from, to)),
+      size: asBytes(size.subarray(from, to)),
     };
   }
 }
@@ -140,16 +142,22 @@ export function appendChunk(journal: Journal, chunk: Log, limits: JournalLimits)
   const size = new Int32Array(column(chunk, "size", 4));
 
   for (let i = 0; i < kind.length; i++) {
-    if (kind[i]! > 2) throw invalid("kind", i, "0, 1 or 2");
-    if (sender[i]! >= limits.processes) throw invalid("sender", i, `below ${limits.processes}`);
-    if (kind[i] === 0 && sender[i] !== journal.process) {
-      throw invalid("sender", i, `${journal.process}: the process itself multicast`);
+    if (kind[i]! > 2) throw invalidColumnError("kind", i, "0, 1 or 2");
+    if (sender[i]! >= limits.processes) {
+      throw invalidColumnError("sender", i, `below ${limits.processes}`);
     }
-    if (seq[i] === 0) throw invalid("seq", i, "counted from 1");
-    if (!isClock(time[i]!)) throw invalid("time", i, "a logical time from 0 to 2^53 - 1, or NaN");
-    if (!isTime(at[i]!)) throw invalid("at", i, "milliseconds since the epoch, or NaN");
+    if (kind[i] === 0 && sender[i] !== journal.process) {
+      throw invalidColumnError("sender", i, `${journal.process}: the process itself multicast`);
+    }
+    if (seq[i] === 0) throw invalidColumnError("seq", i, "counted from 1");
+    if (!isValidLogicalTime(time[i]!)) {
+      throw invalidColumnError("time", i, "a logical time from 0 to 2^53 - 1, or NaN");
+    }
+    if (!isValidWallTime(at[i]!)) {
+      throw invalidColumnError("at", i, "milliseconds since the epoch, or NaN");
+    }
     if (size[i]! < -1 || size[i]! > MAX_PAYLOAD_BYTES) {
-      throw invalid("size", i, `from -1 to ${MAX_PAYLOAD_BYTES}`);
+      throw invalidColumnError("size", i, `from -1 to ${MAX_PAYLOAD_BYTES}`);
     }
   }
   for (let i = 0; i < kind.length; i++) {
@@ -168,17 +176,17 @@ export function appendView(
   { processes }: Pick<JournalLimits, "processes">,
 ): void {
   if (view.after !== journal.length) {
-    throw new TypeError(`Field after must be ${journal.length}: so many events came before it`);
+    throw new TypeError(`Field after must be ${journal.length}, the number of preceding events`);
   }
   if (view.restored > view.after) throw new TypeError("Field restored must not exceed after");
-  const named = [...view.members, ...view.left.map(({ process }) => process)];
-  if (named.some((process) => process >= processes)) {
+  const mentionedProcesses = [...view.members, ...view.left.map(({ process }) => process)];
+  if (mentionedProcesses.some((process) => process >= processes)) {
     throw new TypeError(`Field members must have numbers below ${processes}`);
   }
   journal.view(view);
 }
 
-function bytesOf(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
+function asBytes(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
   return new Uint8Array(column.buffer, column.byteOffset, column.byteLength);
 }
 
@@ -197,15 +205,15 @@ function column(chunk: Log, name: "sender" | "seq" | "time" | "at" | "size", wid
   return new Uint8Array(bytes).buffer;
 }
 
-function isClock(time: number): boolean {
+function isValidLogicalTime(time: number): boolean {
   return Number.isNaN(time) || (Number.isSafeInteger(time) && time >= 0);
 }
 
-function isTime(at: number): boolean {
+function isValidWallTime(at: number): boolean {
   // A year has 3e10 ms: the bound is far beyond any clock, and keeps sums of times exact enough.
   return Number.isNaN(at) || (at >= 0 && at <= Number.MAX_SAFE_INTEGER);
 }
 
-function invalid(column: string, event: number, expected: string): TypeError {
+function invalidColumnError(column: string, event: number, expected: string): TypeError {
   return new TypeError(`Column ${column} of event ${event} must be ${expected}`);
 }

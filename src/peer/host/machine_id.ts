@@ -6,13 +6,13 @@
  * differ too; their clocks are then not compared, which is safe.
  */
 export async function machineId(): Promise<string> {
-  const parts = [orEmpty(() => Deno.hostname()), ...orEmpty(hardwareAddresses).split(" ")];
+  const parts = [orEmpty(() => Deno.hostname()), ...orEmpty(listMacAddresses).split(" ")];
   const bytes = new TextEncoder().encode(parts.join("\n"));
   const digest = await crypto.subtle.digest("SHA-256", bytes);
   return new Uint8Array(digest).toHex().slice(0, 32);
 }
 
-function hardwareAddresses(): string {
+function listMacAddresses(): string {
   const addresses = new Set(Deno.networkInterfaces().map(({ mac }) => mac));
   return [...addresses].sort().join(" ");
 }

@@ -31,22 +31,22 @@ export class MemberLinks {
   /** Maps each member to the original process whose emulated links it uses. */
   readonly #slots = new Map<number, ProcessId>();
   /**
-   * The datagrams that may use side ports. The rest, including repairs, must arrive even if those
-   * ports are blocked.
+   * The datagrams that may use side ports. The rest, including retransmissions, must arrive even if
+   * those ports are blocked.
    */
-  readonly #forAll = new WeakSet<Uint8Array>();
-  /** The end time of the cut to each member. */
-  readonly #cuts = new Map<number, Millis>();
+  readonly #sidePortEligible = new WeakSet<Uint8Array>();
+  /** When the partition from each member ends. */
+  readonly #cutEndTimes = new Map<number, Millis>();
 
   constructor(options: MemberLinksOptions, socket: Socket) {
     const { run, seed, self, members, links, roundTripMs } = options;
     this.#options = options;
     this.#socket = socket;
-    const addressOf = (id: number) => this.#addresses.get(id);
+    const getAddress = (id: number) => this.#addresses.get(id);
     this.#sidePorts = new SidePorts(
-      { run, self: members[self]!.id, socket, addressOf, roundTripMs },
+      { run, self: members[self]!.id, socket, addressOf: getAddress, roundTripMs },
     );
-    for (const member of members) this.#add(member);
+    for (const member of members) this.#addMember(member);
     this.#emulator = links === null ? null : new LinkEmulator({
       seed,
       process: self,
@@ -58,9 +58,9 @@ export class MemberLinks {
 
   /** Sends a datagram, whose bytes must not change afterwards. */
   send(to: Member, datagram: Uint8Array, isForAll = false): void {
-    if (!this.#addresses.has(to.id)) this.#add(to);
+    if (!this.#addresses.has(to.id)) this.#addMember(to);
     if (this.isCut(to)) return;
-    if (isForAll) this.#forAll.add(datagram);
+    if (isForAll) this.#sidePortEligible.add(datagram);
     const { members, self } = this.#options;
     const isSelf = to.id === members[self]!.id;
     if (this.#emulator === null || isSelf) this.#transmit(to.id, datagram);
@@ -74,11 +74,11 @@ export class MemberLinks {
 
   /** Drops all traffic from and to these processes for `ms`. */
   cut(from: readonly ProcessId[], ms: Millis): void {
-    for (const process of from) this.#cuts.set(process, performance.now() + ms);
+    for (const process of from) this.#cutEndTimes.set(process, performance.now() + ms);
   }
 
   isCut({ id }: Member): boolean {
-    return this.#cuts.size > 0 && this.#cutMs(id) > 0;
+    return this.#cutEndTimes.size > 0 && this.#remainingCutMs(id) > 0;
   }
 
   /**
@@ -89,28 +89,30 @@ export class MemberLinks {
     const { links } = this.#options;
     const slot = this.#slots.get(member.id);
     const delayMs = links === null || slot === undefined ? 0 : 3 * leastDelayMs(links(slot));
-    return this.#cutMs(member.id) + delayMs;
+    return this.#remainingCutMs(member.id) + delayMs;
   }
 
   close(): void {
     this.#emulator?.close();
   }
 
-  #cutMs(id: number): Millis {
-    return Math.max(0, (this.#cuts.get(id) ?? 0) - performance.now());
+  #remainingCutMs(id: number): Millis {
+    return Math.max(0, (this.#cutEndTimes.get(id) ?? 0) - performance.now());
   }
 
   /** A restarted process has the same name, and so takes over its predecessor's links. */
-  #add({ id, name, host: hostname, port }: Member): void {
+  #addMember({ id, name, host: hostname, port }: Member): void {
     const { members } = this.#options;
-    const former = id < members.length ? id : members.findIndex((member) => member.name === name);
-    this.#slots.set(id, former === -1 ? id % members.length : former);
+    const predecessor = id < members.length
+      ? id
+      : members.findIndex((member) => member.name === name);
+    this.#slots.set(id, predecessor === -1 ? id % members.length : predecessor);
     this.#addresses.set(id, { transport: "udp", hostname, port });
   }
 
   readonly #transmit = (to: number, datagram: Uint8Array): void => {
     const address = this.#addresses.get(to)!;
-    if (!this.#forAll.has(datagram)) return this.#socket.send(datagram, address);
+    if (!this.#sidePortEligible.has(datagram)) return this.#socket.send(datagram, address);
     const length = datagram.length;
     const port = this.#sidePorts.choose(to, address, length, performance.now());
     this.#socket.send(datagram, port, true);

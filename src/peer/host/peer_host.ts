@@ -38,7 +38,7 @@ import { RunOwner } from "./run_owner.ts";
 const PROGRESS_INTERVAL_MS: Millis = 250;
 
 /** Only every Nth progress report includes the paths, which change slowly. */
-const PATHS_EVERY = 4;
+const PATH_REPORT_PERIOD = 4;
 
 /**
  * A control connection that sends no request within this time is closed, so that idle connections
@@ -90,7 +90,10 @@ export type GroupEvent =
     readonly members: readonly string[];
     readonly left: readonly { readonly name: string; readonly why: "left" | "ended" | "silent" }[];
   }
-  /** The group has no quorum without these members; an empty list means that it has resumed. */
+  /**
+   * The group has no quorum without these members; an empty list means that the quorum is back.
+   * `halted` is the event's name in the JSON output.
+   */
   | { readonly type: "halted"; readonly without: readonly string[] }
   /** The group has excluded this process, which is trying to rejoin. */
   | { readonly type: "outside" };
@@ -133,12 +136,12 @@ export class PeerHost implements DatagramHandler {
   #socket!: DatagramSocket;
   #server!: TcpServer;
   readonly #liveness: LivenessMonitor;
-  #machine = "";
+  #machineId = "";
   #run: CurrentRun | null = null;
 
   /** The totals of finished runs. */
   #totals = EMPTY_GROUP_STATS;
-  #malformed = 0;
+  #malformedCount = 0;
   #completeRuns = 0;
   #incompleteRuns = 0;
 
@@ -153,10 +156,10 @@ export class PeerHost implements DatagramHandler {
   static async open(options: PeerHostOptions): Promise<PeerHost> {
     const peer = new PeerHost(options);
     const { listen, controlPort, authenticator } = options;
-    peer.#machine = await machineId();
+    peer.#machineId = await machineId();
     // If both ports have the same number, liveness connections share the control port.
-    const isShared = controlPort !== 0 && controlPort === listen.port;
-    peer.#socket = isShared
+    const sharesControlPort = controlPort !== 0 && controlPort === listen.port;
+    peer.#socket = sharesControlPort
       ? await DatagramSocket.open(listen, peer, authenticator)
       : await peer.#liveness.open(listen, peer);
     try {
@@ -201,7 +204,7 @@ export class PeerHost implements DatagramHandler {
     return {
       ...host?.stats(this.#totals) ?? this.#totals,
       ...this.#socket.counts,
-      malformed: this.#malformed + (host?.malformed ?? 0),
+      malformed: this.#malformedCount + (host?.malformed ?? 0),
       completeRuns: this.#completeRuns,
       incompleteRuns: this.#incompleteRuns,
     };
@@ -229,7 +232,7 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (bytes[0] === PROBE_FIRST_BYTE && this.#reply(bytes, from)) return;
+    if (bytes[0] === PROBE_FIRST_BYTE && this.#answerProbe(bytes, from)) return;
     if (this.#run === null) this.strays++;
     else this.#run.host.receive(bytes);
   }
@@ -240,7 +243,7 @@ export class PeerHost implements DatagramHandler {
   }
 
   /** Answers a path probe and returns true; returns false for any other datagram. */
-  #reply(bytes: Uint8Array, from: Deno.NetAddr): boolean {
+  #answerProbe(bytes: Uint8Array, from: Deno.NetAddr): boolean {
     const reply = answerProbe(bytes);
     if (reply !== null) this.#socket.send(reply, from);
     return reply !== null;
@@ -313,7 +316,7 @@ export class PeerHost implements DatagramHandler {
       const members = await this.#resolveMembers(start);
       load = await LoadMeter.start();
       // Another comparison server may start a run during any of these waits.
-      while (this.#run !== null) await this.#leaveAbandoned(this.#run);
+      while (this.#run !== null) await this.#releaseAbandoned(this.#run);
       const regions = start.members.map(({ region }) => region);
       links = buildLinks(this.#options, start.process, regions);
       const { process: self } = start;
@@ -322,7 +325,7 @@ export class PeerHost implements DatagramHandler {
       host = new GroupHost(
         {
           ...start,
-          // The wire field keeps its released name.
+          // `patienceMs` is the wire name of the failure timeout.
           patienceMs: start.patienceMs,
           self,
           members,
@@ -363,24 +366,24 @@ export class PeerHost implements DatagramHandler {
     await connection.send(
       {
         type: "accepted",
-        machine: this.#machine,
+        machine: this.#machineId,
         region: ownRegion(this.#options, process),
         delaysMs: minDelays(links, process, size),
         hearsAlive: true,
         plays: true,
       } satisfies ControlReply,
     );
-    void this.#report(run, start.liveEvents ?? 0);
+    void this.#reportUntilEnd(run, start.liveEvents ?? 0);
   }
 
   /**
    * Reports progress until the run ends, and then sends the journal. The first `liveEvents` events
    * are streamed during the run.
    */
-  async #report(run: CurrentRun, liveEvents: number): Promise<void> {
+  async #reportUntilEnd(run: CurrentRun, liveEvents: number): Promise<void> {
     const { host, transfer, owner: { connection: owner } } = run;
-    const live = transfer?.stream(liveEvents);
-    let reports = 0;
+    const liveStream = transfer?.stream(liveEvents);
+    let reportCount = 0;
     const timer = setInterval(() => {
       const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
         host.group;
@@ -392,18 +395,18 @@ export class PeerHost implements DatagramHandler {
         delivered,
         waitingFor,
         ...(blockedBy.length === 0 ? {} : { haltedBy: blockedBy }),
-        ...(++reports % PATHS_EVERY === 0 ? reportPaths(run) : {}),
+        ...(++reportCount % PATH_REPORT_PERIOD === 0 ? reportPaths(run) : {}),
       });
-      const slow = host.paths.filter(({ path }) => isThrottled(path))
+      const slowMembers = host.paths.filter(({ path }) => isThrottled(path))
         .map(({ to }) => to.name);
       const { order } = run;
-      this.#options.onEvent?.({ type: "progress", order, multicast, delivered, slow });
+      this.#options.onEvent?.({ type: "progress", order, multicast, delivered, slow: slowMembers });
     }, PROGRESS_INTERVAL_MS);
     try {
       await Promise.race([host.completed, run.cut.promise]);
     } finally {
       clearInterval(timer);
-      live?.stop();
+      liveStream?.stop();
     }
     const { complete } = host;
     if (complete) this.#completeRuns++;
@@ -447,7 +450,7 @@ export class PeerHost implements DatagramHandler {
    *
    * @throws {Error} if that server is still alive.
    */
-  async #leaveAbandoned(run: CurrentRun): Promise<void> {
+  async #releaseAbandoned(run: CurrentRun): Promise<void> {
     if (!await run.owner.isGone()) throw new Error("It takes part in another run");
     run.owner.connection.close();
     if (this.#run === run) this.#release();
@@ -456,7 +459,7 @@ export class PeerHost implements DatagramHandler {
   #release(): void {
     const { multicast, delivered, resent, malformed } = this.stats;
     this.#totals = { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
-    this.#malformed = malformed;
+    this.#malformedCount = malformed;
     this.#run?.owner.release();
     this.#run?.host.close();
     this.#run?.cut.resolve();
@@ -524,16 +527,16 @@ function crashSelf(): void {
  * terminal from a stopped process, the thread is blocked instead, which looks the same to others.
  */
 function pauseSelf(ms: Millis): void {
-  if (Deno.build.os === "windows" || Deno.stdin.isTerminal()) return block(ms);
+  if (Deno.build.os === "windows" || Deno.stdin.isTerminal()) return blockThread(ms);
   const script = 'kill -STOP "$1"; sleep "$0"; kill -CONT "$1"';
   const args = ["-c", script, (ms / 1000).toFixed(3), `${Deno.pid}`];
   try {
     startProgram("sh", { args, stdin: "null", stdout: "null", stderr: "null" }).unref();
   } catch {
-    block(ms); // There is no shell.
+    blockThread(ms); // There is no shell.
   }
 }
 
-function block(ms: Millis): void {
+function blockThread(ms: Millis): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -14,7 +14,7 @@ import { knownRegion, regionOf, type Topology } from "../../net/emulation/topolo
 export interface LinkSource {
   /** Delays between regions; null for none. */
   readonly topology: Topology | null;
-  /** This process's region; null to have one assigned in turn. */
+  /** This process's region; null to have one assigned round-robin. */
   readonly region: string | null;
   /** Overrides the topology for all links; null for no override. */
   readonly link: Partial<LinkSpec> | null;
@@ -54,10 +54,10 @@ export function buildLinks(
   regions: readonly (string | null)[],
 ): ((to: ProcessId) => LinkSpec) | null {
   const { topology, link } = source;
-  const specs = regions.map((region, p) => {
+  const specs = regions.map((region, process) => {
     const base = topology === null ? PERFECT_LINK : topology.link(
       knownRegion(topology, source.region ?? regionOf(topology, self)),
-      knownRegion(topology, region ?? regionOf(topology, p)),
+      knownRegion(topology, region ?? regionOf(topology, process)),
     );
     return combineLinks(base, link ?? {});
   });

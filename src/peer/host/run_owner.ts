@@ -13,39 +13,40 @@ import { waitAtMost } from "../../os/pause.ts";
 /** After this much silence, the run ends even if no other server wants the peer. */
 const ABANDON_TIMEOUT_MS: Millis = 60_000;
 
-/** If this process was suspended, a heartbeat may have arrived that hasn't been read yet. */
+/**
+ * The minimum wait for a heartbeat. If this process was suspended, one may have arrived but not
+ * been read yet.
+ */
 const MIN_WAIT_MS: Millis = 200;
 
 export class RunOwner {
   readonly connection: TcpConnection;
-  readonly #silenceMs: Millis | undefined;
-  #heardAt = performance.now();
+  readonly #heartbeatTimeoutMs: Millis | undefined;
+  #lastMessageAt = performance.now();
   #nextMessage = Promise.withResolvers<void>();
 
   /**
-   * @param silenceMs The heartbeat timeout; undefined for a released comparison server, which sends
-   * no heartbeats.
+   * @param heartbeatTimeoutMs Undefined for an older comparison server, which sends no heartbeats.
    */
-  constructor(connection: TcpConnection, silenceMs: Millis | undefined) {
+  constructor(connection: TcpConnection, heartbeatTimeoutMs: Millis | undefined) {
     this.connection = connection;
-    this.#silenceMs = silenceMs;
-    if (silenceMs !== undefined) connection.setDeadline(ABANDON_TIMEOUT_MS);
+    this.#heartbeatTimeoutMs = heartbeatTimeoutMs;
+    if (heartbeatTimeoutMs !== undefined) connection.setDeadline(ABANDON_TIMEOUT_MS);
   }
 
-  /** Records a message from the owner. */
   heard(): void {
-    this.#heardAt = performance.now();
+    this.#lastMessageAt = performance.now();
     this.#nextMessage.resolve();
     this.#nextMessage = Promise.withResolvers();
   }
 
   /** Waits for the owner's next message, and returns true if it times out. */
   async isGone(): Promise<boolean> {
-    if (this.#silenceMs === undefined) return false;
-    const heardAt = this.#heardAt;
-    const restMs = heardAt + this.#silenceMs - performance.now();
-    await waitAtMost(Math.max(restMs, MIN_WAIT_MS), this.#nextMessage.promise);
-    return this.#heardAt === heardAt;
+    if (this.#heartbeatTimeoutMs === undefined) return false;
+    const lastMessageAt = this.#lastMessageAt;
+    const remainingMs = lastMessageAt + this.#heartbeatTimeoutMs - performance.now();
+    await waitAtMost(Math.max(remainingMs, MIN_WAIT_MS), this.#nextMessage.promise);
+    return this.#lastMessageAt === lastMessageAt;
   }
 
   /** Ends the run; the owner no longer has to send heartbeats. */

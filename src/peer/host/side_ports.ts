@@ -16,20 +16,20 @@ import { decodePorts, encodePorts } from "../../multicast/wire/port_datagram.ts"
 import type { DatagramSocket } from "../../net/datagram_socket.ts";
 
 /** Members with a shorter round trip are nearby. A busy member may seem farther away at first. */
-const FAR_MS: Millis = 20;
+const MIN_FAR_RTT_MS: Millis = 20;
 
 /** Smaller datagrams, such as acknowledgements, always use the main port. */
-const SMALL_BYTES = 300;
+const MIN_SIDE_PORT_BYTES = 300;
 
 /**
  * The bytes sent to one port before moving to the next. A smaller value would cause more
  * reordering.
  */
-const TURN_BYTES = 20_000;
+const BYTES_PER_PORT = 20_000;
 
-/** Under load, ports are probed at the first interval, and a reply is trusted for the second. */
+/** How often side ports are probed while there is traffic. */
 const PROBE_INTERVAL_MS: Millis = 1000;
-const TRUSTED_MS: Millis = 2500;
+const REPLY_VALID_MS: Millis = 2500;
 
 export interface SidePortsOptions {
   readonly run: number;
@@ -42,18 +42,20 @@ export interface SidePortsOptions {
   readonly roundTripMs: (id: number) => Millis | null;
 }
 
-interface Port {
+interface SidePort {
   readonly address: Deno.NetAddr;
   askedAt: Millis;
   answeredAt: Millis;
 }
 
 /** The known side ports of a member. */
-interface Ports {
-  side: readonly Port[];
-  /** The round-robin position, its port (null for the main port), and the bytes left for it. */
+interface MemberPorts {
+  side: readonly SidePort[];
+  /**
+   * The round-robin position, its port (null for the main port), and the bytes left for that port.
+   */
   turn: number;
-  port: Port | null;
+  port: SidePort | null;
   leftBytes: number;
   askAt: Millis;
 }
@@ -61,7 +63,7 @@ interface Ports {
 /** Manages this process's side ports, and tracks those of the members that it sends to. */
 export class SidePorts {
   readonly #options: SidePortsOptions;
-  readonly #members = new Map<number, Ports>();
+  readonly #members = new Map<number, MemberPorts>();
 
   constructor(options: SidePortsOptions) {
     this.#options = options;
@@ -69,15 +71,15 @@ export class SidePorts {
 
   /** Chooses the destination of the next datagram for a member, whose main port is at `address`. */
   choose(to: number, address: Deno.NetAddr, bytes: number, now: Millis): Deno.NetAddr {
-    if (bytes < SMALL_BYTES) return address;
+    if (bytes < MIN_SIDE_PORT_BYTES) return address;
     let ports = this.#members.get(to);
     if (ports === undefined) {
-      ports = { side: [], turn: 0, port: null, leftBytes: TURN_BYTES, askAt: -Infinity };
+      ports = { side: [], turn: 0, port: null, leftBytes: BYTES_PER_PORT, askAt: -Infinity };
       this.#members.set(to, ports);
     }
     ports.leftBytes -= bytes;
-    if (ports.leftBytes <= 0) this.#turn(to, address, ports, now);
-    return ports.port !== null && isOpen(ports.port, now) ? ports.port.address : address;
+    if (ports.leftBytes <= 0) this.#rotatePort(to, address, ports, now);
+    return ports.port !== null && isReachable(ports.port, now) ? ports.port.address : address;
   }
 
   /** Handles a side-port message and returns true; returns false for any other datagram. */
@@ -96,16 +98,16 @@ export class SidePorts {
     return true;
   }
 
-  #turn(to: number, address: Deno.NetAddr, ports: Ports, now: Millis): void {
+  #rotatePort(to: number, address: Deno.NetAddr, ports: MemberPorts, now: Millis): void {
     if (now >= ports.askAt) {
       ports.askAt = now + PROBE_INTERVAL_MS;
-      if ((this.#options.roundTripMs(to) ?? 0) >= FAR_MS) this.#ask(address);
+      if ((this.#options.roundTripMs(to) ?? 0) >= MIN_FAR_RTT_MS) this.#sendProbe(address);
       else ports.side = [];
     }
-    const open = ports.side.filter((port) => isOpen(port, now));
-    ports.turn = (ports.turn + 1) % (open.length + 1);
-    ports.port = open[ports.turn - 1] ?? null;
-    ports.leftBytes = TURN_BYTES;
+    const reachablePorts = ports.side.filter((port) => isReachable(port, now));
+    ports.turn = (ports.turn + 1) % (reachablePorts.length + 1);
+    ports.port = reachablePorts[ports.turn - 1] ?? null;
+    ports.leftBytes = BYTES_PER_PORT;
   }
 
   #handleReply(
@@ -117,27 +119,27 @@ export class SidePorts {
   ): void {
     const ports = this.#members.get(from);
     if (ports === undefined) return;
-    const known = ports.side.find((sidePort) => sidePort.address.port === port);
-    if (known !== undefined) known.answeredAt = now;
+    const probedPort = ports.side.find((sidePort) => sidePort.address.port === port);
+    if (probedPort !== undefined) probedPort.answeredAt = now;
     if (port !== address.port) return;
-    ports.side = side.map((number) =>
-      ports.side.find((sidePort) => sidePort.address.port === number) ??
-        { address: { ...address, port: number }, askedAt: -Infinity, answeredAt: -Infinity }
+    ports.side = side.map((portNumber) =>
+      ports.side.find((sidePort) => sidePort.address.port === portNumber) ??
+        { address: { ...address, port: portNumber }, askedAt: -Infinity, answeredAt: -Infinity }
     );
     for (const sidePort of ports.side) {
       // The same reply arrives from every port, so don't probe again for each copy.
       if (now < sidePort.askedAt + PROBE_INTERVAL_MS / 2) continue;
       sidePort.askedAt = now;
-      this.#ask(sidePort.address);
+      this.#sendProbe(sidePort.address);
     }
   }
 
-  #ask(address: Deno.NetAddr): void {
+  #sendProbe(address: Deno.NetAddr): void {
     const { run, self, socket } = this.#options;
     socket.send(encodePorts({ run, from: self, port: address.port, ports: null }), address);
   }
 }
 
-function isOpen({ answeredAt }: Port, now: Millis): boolean {
-  return now < answeredAt + TRUSTED_MS;
+function isReachable({ answeredAt }: SidePort, now: Millis): boolean {
+  return now < answeredAt + REPLY_VALID_MS;
 }

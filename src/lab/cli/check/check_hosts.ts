@@ -39,21 +39,33 @@ export async function checkNetwork(
   installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
-  running: Deployments = new Map(),
+  deployments: Deployments = new Map(),
 ): Promise<void> {
   const hosts = [...installed.keys()];
-  const { hosts: found, paths } = await probe(inventory, installed, stop, terminal, running);
+  const { hosts: probeResults, paths } = await probeHosts(
+    inventory,
+    installed,
+    stop,
+    terminal,
+    deployments,
+  );
   const lines = await Promise.all(hosts.map(async (host, i) => {
     const { ssh, launcher } = installed.get(host)!;
-    const why = await findPortConflicts(hosts, i, found[i]!, ssh, running.get(host));
+    const problems = await findPortConflicts(
+      hosts,
+      i,
+      probeResults[i]!,
+      ssh,
+      deployments.get(host),
+    );
     // An older mpcomm can't probe the network, but may still be able to run the experiment.
-    if (found[i]!.error !== null) {
-      await verifyExecutable(ssh, launcher).catch((error) => why.push(error.message));
+    if (probeResults[i]!.error !== null) {
+      await verifyExecutable(ssh, launcher).catch((error) => problems.push(error.message));
     }
-    return why.map((each) => `${host.host}: ${each}`);
+    return problems.map((entry) => `${host.host}: ${entry}`);
   }));
-  const all = [...lines.flat(), ...findFaults(hosts, paths).map(({ text }) => text)];
-  if (all.length > 0 && !stop.aborted) throw new HostFailures(all);
+  const failureLines = [...lines.flat(), ...findFaults(hosts, paths).map(({ text }) => text)];
+  if (failureLines.length > 0 && !stop.aborted) throw new HostFailures(failureLines);
 }
 
 /**
@@ -82,18 +94,18 @@ export async function checkHosts(
   const hosts = inventory.hosts.filter((host) => !prepareErrors.has(host));
   const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
   const deployed = new Map<InventoryHost, DeploymentState | null>();
-  const refused = new Map<InventoryHost, string>();
+  const inspectErrors = new Map<InventoryHost, string>();
   /** The problems that are local to each host. */
-  const problems = new Map(Array.from(prepareErrors, ([host, why]) => [host, [why]]));
+  const problems = new Map(Array.from(prepareErrors, ([host, problem]) => [host, [problem]]));
   await Promise.all(hosts.map(async (host) => {
     const { ssh } = installed.get(host)!;
-    const found = await inspect(host, ssh).catch((
+    const probeResult = await inspect(host, ssh).catch((
       { message },
-    ) => (refused.set(host, message), null));
-    deployed.set(host, found);
-    problems.set(host, await checkResources(host, ssh, found !== null));
+    ) => (inspectErrors.set(host, message), null));
+    deployed.set(host, probeResult);
+    problems.set(host, await checkResources(host, ssh, probeResult !== null));
   }));
-  const { hosts: found, paths } = await probe(
+  const { hosts: probeResult, paths } = await probeHosts(
     inventory,
     installed,
     labHosts.stop,
@@ -102,15 +114,18 @@ export async function checkHosts(
   );
   if (labHosts.stop.aborted) return EXIT_FAILURE;
   await Promise.all(hosts.map(async (host, i) => {
-    const probed = found[i]!;
+    const probed = probeResult[i]!;
     const { ssh, launcher } = installed.get(host)!;
-    const all = problems.get(host)!;
-    // The refusal already explains why the ports are in use.
-    if (refused.has(host)) all.push(refused.get(host)!);
-    else all.push(...await findPortConflicts(hosts, i, probed, ssh, deployed.get(host)));
+    const hostProblems = problems.get(host)!;
+    // The error from `inspect` already explains why the ports are in use.
+    if (inspectErrors.has(host)) hostProblems.push(inspectErrors.get(host)!);
+    else hostProblems.push(...await findPortConflicts(hosts, i, probed, ssh, deployed.get(host)));
     if (probed.error === null) return;
-    const why = await verifyExecutable(ssh, launcher).then(() => null, ({ message }) => message);
-    all.push(why ?? `its mpcomm can't probe the network: ${probed.error}`);
+    const problem = await verifyExecutable(ssh, launcher).then(
+      () => null,
+      ({ message }) => message,
+    );
+    hostProblems.push(problem ?? `its mpcomm can't probe the network: ${probed.error}`);
   }));
   const faults = findFaults(hosts, paths);
   const faultyHosts = new Set(
@@ -122,15 +137,15 @@ export async function checkHosts(
       terminal.result(`${host.host}: ${terminal.red(text)}`);
     }
     if (problems.get(host)!.length > 0 || faultyHosts.has(host)) continue;
-    const probed = found[hosts.indexOf(host)]!;
+    const probed = probeResult[hosts.indexOf(host)]!;
     const notes = hostNotes(host, probed, deployed.get(host));
     const clockMs = Math.round(probed.clockMs);
     terminal.event({ event: "ready", host: host.host, clockMs, notes });
     terminal.result([`${host.host}: ready`, ...notes].join("; "));
   }
   for (const { from, to, text, ...fault } of faults) {
-    const names = (list: readonly InventoryHost[]) => list.map(({ host }) => host);
-    terminal.event({ event: "fault", ...fault, from: names(from), to: names(to), text });
+    const hostNames = (list: readonly InventoryHost[]) => list.map(({ host }) => host);
+    terminal.event({ event: "fault", ...fault, from: hostNames(from), to: hostNames(to), text });
     terminal.result(terminal.red(text));
   }
   const isHealthy = faults.length === 0 && problems.values().every(({ length }) => length === 0);
@@ -138,17 +153,17 @@ export async function checkHosts(
 }
 
 /** Probes the paths between hosts. UDP paths are skipped while a run is in progress. */
-async function probe(
+async function probeHosts(
   inventory: Inventory,
   installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
   deployed: Deployments,
 ): Promise<NetworkProbeResult> {
-  const isBusy = deployed.values().some((each) => each?.running.has("compare"));
-  const secret = deployed.values().map((each) => each?.secrets.get("peer") ?? null)
-    .find((each) => each !== null) ?? null;
-  const probed = Array.from(installed, ([host, { ssh, launcher }]) => {
+  const isRunInProgress = deployed.values().some((entry) => entry?.running.has("compare"));
+  const secret = deployed.values().map((entry) => entry?.secrets.get("peer") ?? null)
+    .find((entry) => entry !== null) ?? null;
+  const probeTargets = Array.from(installed, ([host, { ssh, launcher }]) => {
     return {
       launcher: sshLauncher(ssh, launcher, host.peer.host),
       listen: listenPorts(host),
@@ -156,10 +171,10 @@ async function probe(
     };
   });
   const paths = requiredPaths(inventory, [...installed.keys()])
-    .filter(({ transport }) => transport === "tcp" || !isBusy);
+    .filter(({ transport }) => transport === "tcp" || !isRunInProgress);
   try {
-    return await probeNetwork(probed, paths, stop, (done, of) => {
-      terminal.progress(`Checking the network: ${done} of ${of} paths are done`);
+    return await probeNetwork(probeTargets, paths, stop, (done, total) => {
+      terminal.progress(`Checking the network: ${done} of ${total} paths are done`);
     });
   } finally {
     terminal.progress("");

@@ -25,12 +25,14 @@ export async function checkResources(
 ): Promise<string[]> {
   const problems: string[] = [];
   try {
-    const free = await freeBytes(ssh, ssh.home);
-    const needed = isDeployed ? LOG_BYTES : LOG_BYTES + EXECUTABLE_BYTES;
-    if (free !== null && free < needed) {
-      const [has, needs] = [free, needed].map((bytes) => Math.floor(bytes / BYTES_PER_MB));
+    const availableBytes = await freeBytes(ssh, ssh.home);
+    const neededBytes = isDeployed ? LOG_BYTES : LOG_BYTES + EXECUTABLE_BYTES;
+    if (availableBytes !== null && availableBytes < neededBytes) {
+      const [freeMb, neededMb] = [availableBytes, neededBytes].map((bytes) =>
+        Math.floor(bytes / BYTES_PER_MB)
+      );
       problems.push(
-        `only ${has} MB are free in ${ssh.home}: an experiment needs up to ${needs} MB`,
+        `only ${freeMb} MB are free in ${ssh.home}: an experiment needs up to ${neededMb} MB`,
       );
     }
     // One session per process, plus one to control them.
@@ -41,27 +43,29 @@ export async function checkResources(
   return problems;
 }
 
-/** Returns a line for each foreign program that holds one of the host's ports. */
+/** Returns a line for each unrelated program that holds one of the host's ports. */
 export async function findPortConflicts(
   hosts: readonly InventoryHost[],
   index: number,
   { taken, sameAs }: HostProbeResult,
   ssh: SshHost,
-  running: DeploymentState | null | undefined,
+  deployment: DeploymentState | null | undefined,
 ): Promise<string[]> {
-  const ports = taken.filter((port) => !isDeploymentPort(hosts[index]!, port, running));
+  const ports = taken.filter((port) => !isDeploymentPort(hosts[index]!, port, deployment));
   if (ports.length === 0) return [];
   if (sameAs !== undefined) {
-    const other = hosts[sameAs]!.host;
-    return [`it is the same machine as ${other}: leave one of them out, or give it another port=`];
+    const otherHost = hosts[sameAs]!.host;
+    return [
+      `it is the same machine as ${otherHost}: leave one of them out, or give it another port=`,
+    ];
   }
-  const owners = new Map<string, Set<number>>();
+  const portsByOwner = new Map<string, Set<number>>();
   for (const port of ports) {
     const owner = await findPortOwner(ssh, port).catch(() => null);
-    const what = owner === null ? "" : ` by ${owner}`;
-    owners.getOrInsertComputed(what, () => new Set()).add(port.port);
+    const ownerSuffix = owner === null ? "" : ` by ${owner}`;
+    portsByOwner.getOrInsertComputed(ownerSuffix, () => new Set()).add(port.port);
   }
-  return Array.from(owners, ([owner, ports]) => {
+  return Array.from(portsByOwner, ([owner, ports]) => {
     const list = nameList(Array.from(ports).toSorted((a, b) => a - b).map(String));
     return `${ports.size === 1 ? `port ${list} is` : `ports ${list} are`} already in use${owner}`;
   });
@@ -71,20 +75,20 @@ export async function findPortConflicts(
 function isDeploymentPort(
   { roles, manager }: InventoryHost,
   { port }: ProbePort,
-  running: DeploymentState | null | undefined,
+  deployment: DeploymentState | null | undefined,
 ): boolean {
   const role = roles.has("manager") && port === manager.port ? "manager" : "peer";
-  return running?.running.has(role) ?? false;
+  return deployment?.running.has(role) ?? false;
 }
 
 /** Returns informational notes about a host that is ready. */
 export function hostNotes(
   host: InventoryHost,
   { taken, clockMs, clockErrorMs }: HostProbeResult,
-  running: DeploymentState | null | undefined,
+  deployment: DeploymentState | null | undefined,
 ): string[] {
   const notes: string[] = [];
-  const roles = [...running?.running.keys() ?? []];
+  const roles = [...deployment?.running.keys() ?? []];
   if (roles.length > 0) notes.push(`deployed: ${nameList(roles)}`);
   const isPeerBusy = taken.some(({ transport, answers }) => transport === "udp" && !answers);
   if (isPeerBusy) notes.push(`its peer is busy, so ${host.peer.port}/udp wasn't checked`);

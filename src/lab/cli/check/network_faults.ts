@@ -8,7 +8,7 @@ import type { Outcome, Path, Transport } from "../../protocol/messages.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "../hosts/inventory_file.ts";
 
 /** The largest packet that a group sends: a datagram plus the UDP and IPv6 headers. */
-const PACKET_BYTES = PATH_DATAGRAM_BYTES + 48;
+const MAX_PACKET_BYTES = PATH_DATAGRAM_BYTES + 48;
 
 /** A network fault. Paths that fail in the same way are merged into one fault. */
 export interface NetworkFault {
@@ -23,11 +23,11 @@ export interface NetworkFault {
 
 /** Returns the ports that a host's processes listen on. */
 export function listenPorts({ roles, peer, manager }: InventoryHost): ProbePort[] {
-  const ports = (address: Address, ...transports: readonly Transport[]) =>
+  const toProbePorts = (address: Address, ...transports: readonly Transport[]) =>
     transports.map((transport) => ({ ...address, transport, host: wildcardHostFor(address.host) }));
   return [
-    ...(roles.has("manager") ? ports(manager, "tcp") : []),
-    ...(roles.has("peer") ? ports(peer, "udp", "tcp") : []),
+    ...(roles.has("manager") ? toProbePorts(manager, "tcp") : []),
+    ...(roles.has("peer") ? toProbePorts(peer, "udp", "tcp") : []),
   ];
 }
 
@@ -39,18 +39,23 @@ export function requiredPaths(
   { manager, compare, peers }: Inventory,
   hosts: readonly InventoryHost[],
 ): Path[] {
-  const numbers = new Map(hosts.map((host, i) => [host, i]));
+  const hostIndexes = new Map(hosts.map((host, i) => [host, i]));
   const paths: Path[] = [];
-  const add = (from: InventoryHost, to: InventoryHost, transport: Transport, address: Address) => {
-    const source = numbers.get(from);
-    const target = numbers.get(to);
+  const addPath = (
+    from: InventoryHost,
+    to: InventoryHost,
+    transport: Transport,
+    address: Address,
+  ) => {
+    const source = hostIndexes.get(from);
+    const target = hostIndexes.get(to);
     if (source === undefined || target === undefined || source === target) return;
     paths.push({ from: source, to: target, transport, address });
   };
-  for (const host of hosts) add(host, manager, "tcp", manager.manager);
+  for (const host of hosts) addPath(host, manager, "tcp", manager.manager);
   for (const to of peers) {
-    add(compare, to, "tcp", to.peer);
-    for (const from of peers) add(from, to, "udp", to.peer);
+    addPath(compare, to, "tcp", to.peer);
+    for (const from of peers) addPath(from, to, "udp", to.peer);
   }
   return paths;
 }
@@ -60,33 +65,42 @@ export function findFaults(
   hosts: readonly InventoryHost[],
   paths: readonly (readonly [Path, Outcome])[],
 ): NetworkFault[] {
-  const wanted = {
+  const pathsBy = {
     ports: Map.groupBy(paths, ([path]) => portKey(path)),
     names: Map.groupBy(paths, ([path]) => nameKey(path)),
   };
-  const shared = new Map<string, FaultGroup>();
-  for (const [fault, bad] of Map.groupBy(paths, ([, outcome]) => outcome)) {
+  const groups = new Map<string, FaultGroup>();
+  for (const [fault, failedPaths] of Map.groupBy(paths, ([, outcome]) => outcome)) {
     if (fault === "reached") continue;
-    const [keyOf, all] = fault === "unknown" ? [nameKey, wanted.names] : [portKey, wanted.ports];
-    for (const [key, group] of Map.groupBy(bad, ([path]) => keyOf(path))) {
+    const [getKey, pathsByKey] = fault === "unknown"
+      ? [nameKey, pathsBy.names]
+      : [portKey, pathsBy.ports];
+    for (const [key, group] of Map.groupBy(failedPaths, ([path]) => getKey(path))) {
       const path = group[0]![0];
       const from = sourceHosts(group);
-      const isAll = from.size > 1 && from.size === sourceHosts(all.get(key)!).size;
-      // Several hosts may be unreachable in the same way.
-      const where = fault === "unknown" ? "" : `${path.transport} ${path.address.port}`;
-      const groupKey = `${fault} ${where} ${isAll ? "all" : [...from]}`;
-      const merged = shared.getOrInsertComputed(groupKey, () => {
-        return { fault, path, isAll, from: new Set<number>(), to: new Set<number>() };
+      const isFromAllSources = from.size > 1 &&
+        from.size === sourceHosts(pathsByKey.get(key)!).size;
+      // The key omits the target, so that hosts that fail in the same way share one fault.
+      const portLabel = fault === "unknown" ? "" : `${path.transport} ${path.address.port}`;
+      const groupKey = `${fault} ${portLabel} ${isFromAllSources ? "all" : [...from]}`;
+      const merged = groups.getOrInsertComputed(groupKey, () => {
+        return {
+          fault,
+          path,
+          isAll: isFromAllSources,
+          from: new Set<number>(),
+          to: new Set<number>(),
+        };
       });
-      for (const each of from) merged.from.add(each);
+      for (const source of from) merged.from.add(source);
       merged.to.add(path.to);
     }
   }
-  return Array.from(shared.values(), ({ fault, path, isAll, ...group }) => {
+  return Array.from(groups.values(), ({ fault, path, isAll: isFromAllSources, ...group }) => {
     const [from, to] = [group.from, group.to].map((ids) => Array.from(ids, (id) => hosts[id]!));
     const { transport, address: { port } } = path;
-    const known = { fault, transport, port, from: from!, to: to! };
-    return { ...known, text: describe(known, isAll) };
+    const details = { fault, transport, port, from: from!, to: to! };
+    return { ...details, text: describeFault(details, isFromAllSources) };
   });
 }
 
@@ -112,38 +126,38 @@ function sourceHosts(paths: readonly (readonly [Path, Outcome])[]): Set<number> 
   return new Set(paths.map(([{ from }]) => from));
 }
 
-function describe(
+function describeFault(
   { fault, transport, port, from, to }: Omit<NetworkFault, "text">,
-  isAll: boolean,
+  isFromAllSources: boolean,
 ): string {
-  const what = `${port}/${transport}`;
-  const targets = nameList(to.map(withAddress));
-  const all = transport === "udp" ? "all other peers" : "all other hosts";
-  const sources = isAll ? all : nameList(from.map(withAddress));
+  const portLabel = `${port}/${transport}`;
+  const targets = nameList(to.map(formatHost));
+  const allSourcesLabel = transport === "udp" ? "all other peers" : "all other hosts";
+  const sources = isFromAllSources ? allSourcesLabel : nameList(from.map(formatHost));
   const addresses = nameList([...new Set(to.map(({ peer }) => peer.host))]);
   switch (fault) {
     case "closed":
-      return `${what} is closed: open it on ${targets} for ${sources}`;
+      return `${portLabel} is closed: open it on ${targets} for ${sources}`;
     case "small":
-      return `${what} on ${targets} gets only small datagrams from ${sources}: let packets of ` +
-        `${PACKET_BYTES} bytes pass (MTU)`;
+      return `${portLabel} on ${targets} gets only small datagrams from ${sources}: let packets of ` +
+        `${MAX_PACKET_BYTES} bytes pass (MTU)`;
     case "refused":
-      return `${what} is refused: open it on ${targets} for ${sources}, or correct address= there, ` +
+      return `${portLabel} is refused: open it on ${targets} for ${sources}, or correct address= there, ` +
         "because mpcomm did listen";
     case "unreachable":
-      return `${what} can't be reached: open it on ${targets} for ${sources}, or correct address= there`;
+      return `${portLabel} can't be reached: open it on ${targets} for ${sources}, or correct address= there`;
     case "unsent":
-      return `${what} is closed on the way out: allow it on ${sources} to ${targets}`;
+      return `${portLabel} is closed on the way out: allow it on ${sources} to ${targets}`;
     case "unknown":
       return `${sources} can't look up ${addresses}: write address=ADDR on the line of ` +
         nameList(to.map(({ host }) => host));
     case "elsewhere":
-      return `${what} at ${addresses} belongs to something else, as seen from ${sources}: correct ` +
+      return `${portLabel} at ${addresses} belongs to something else, as seen from ${sources}: correct ` +
         `address= of ${targets}`;
   }
 }
 
 /** Formats a host's name, adding its address if the two differ. */
-function withAddress({ host, peer }: InventoryHost): string {
+function formatHost({ host, peer }: InventoryHost): string {
   return withoutUser(host) === peer.host ? host : `${host} (${peer.host})`;
 }

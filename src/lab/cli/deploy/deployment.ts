@@ -49,9 +49,9 @@ export class Deployment {
   async all(): Promise<number> {
     await this.#hosts.resolveAliases();
     const { hosts, compare } = this.#hosts.inventory;
-    const found = await this.#hosts.inspect();
-    const run = found.get(compare)?.run;
-    let code = run?.code ?? EXIT_FAILURE;
+    const deployments = await this.#hosts.inspect();
+    const run = deployments.get(compare)?.run;
+    let exitCode = run?.code ?? EXIT_FAILURE;
     if (run?.fetchState === "leaving" && run.commandLine === this.#runs.runCommandLine) {
       this.#hosts.notice(
         compare,
@@ -60,9 +60,9 @@ export class Deployment {
     } else {
       try {
         await this.up();
-        code = await this.#runs.run("leaving");
+        exitCode = await this.#runs.run("leaving");
       } catch (error) {
-        await this.#undo(found);
+        await this.#rollBack(deployments);
         throw error;
       }
     }
@@ -70,10 +70,10 @@ export class Deployment {
     for (const batch of [hosts.filter((host) => host !== compare), [compare]]) {
       await this.down(batch).catch((error) => {
         printFailures(error, this.#terminal);
-        code ||= EXIT_FAILURE;
+        exitCode ||= EXIT_FAILURE;
       });
     }
-    return code;
+    return exitCode;
   }
 
   /** Checks that the hosts are ready, without starting or disturbing anything. */
@@ -85,9 +85,9 @@ export class Deployment {
       this.#executables!,
       this.#terminal,
       async (host, ssh) => {
-        const found = await this.#hosts.on(host, ssh).inspect();
-        this.#hosts.refuseOtherGroup(host, found);
-        return found;
+        const state = await this.#hosts.on(host, ssh).inspect();
+        this.#hosts.refuseOtherGroup(host, state);
+        return state;
       },
     );
   }
@@ -95,20 +95,20 @@ export class Deployment {
   async up(): Promise<number> {
     await this.#hosts.resolveAliases();
     const { hosts, compare } = this.#hosts.inventory;
-    const found = await this.#hosts.inspect();
-    const isBusy = found.get(compare)?.running.has("compare") ?? false;
-    await forEachHost(hosts, (host) => this.#hosts.refuseOtherGroup(host, found.get(host)));
+    const deployments = await this.#hosts.inspect();
+    const isRunInProgress = deployments.get(compare)?.running.has("compare") ?? false;
+    await forEachHost(hosts, (host) => this.#hosts.refuseOtherGroup(host, deployments.get(host)));
     try {
-      await this.#prepare(found, isBusy);
+      await this.#prepare(deployments, isRunInProgress);
     } catch (error) {
-      await this.#removeUnused(hosts.filter((host) => found.get(host) === null));
+      await this.#removeUnused(hosts.filter((host) => deployments.get(host) === null));
       throw error;
     }
     await this.#hosts.forEachHost(hosts, async (deployed, host) => {
       for (const role of SERVERS) {
-        const { running, own } = found.get(host) ?? {};
+        const { running, own } = deployments.get(host) ?? {};
         if (host.roles.has(role) || !running?.has(role) || !own?.has(role)) continue;
-        if (isBusy) throw new Error(`a run is in progress, and its ${role} is here`);
+        if (isRunInProgress) throw new Error(`a run is in progress, and its ${role} is here`);
         await deployed.stop(role);
       }
     });
@@ -140,21 +140,31 @@ export class Deployment {
   }
 
   async status(): Promise<number> {
-    return await this.#print("status", this.#hosts.inventory.hosts, async (deployed, host) => {
-      const found = await deployed.inspect();
-      if (found === null) throw new Error("nothing is deployed there");
-      const missing = missingServer(host, found);
-      const lines = describeState(host, found);
-      if (missing !== undefined) throw new Error([...lines, missing].join("\n"));
-      return lines.join("\n");
-    });
+    return await this.#printPerHost(
+      "status",
+      this.#hosts.inventory.hosts,
+      async (deployed, host) => {
+        const state = await deployed.inspect();
+        if (state === null) throw new Error("nothing is deployed there");
+        const missingServerError = missingServer(host, state);
+        const lines = describeState(host, state);
+        if (missingServerError !== undefined) {
+          throw new Error(
+            [...lines, missingServerError].join("\n"),
+          );
+        }
+        return lines.join("\n");
+      },
+    );
   }
 
   async logs(): Promise<number> {
-    const { host: wanted } = this.#options;
-    const hosts = this.#hosts.inventory.hosts.filter(({ host }) => host === (wanted ?? host));
-    if (hosts.length === 0) throw new UsageError(`the inventory has no host ${wanted}`);
-    return await this.#print("log", hosts, (deployed) => deployed.logs());
+    const { host: requestedHost } = this.#options;
+    const hosts = this.#hosts.inventory.hosts.filter(({ host }) =>
+      host === (requestedHost ?? host)
+    );
+    if (hosts.length === 0) throw new UsageError(`the inventory has no host ${requestedHost}`);
+    return await this.#printPerHost("log", hosts, (deployed) => deployed.logs());
   }
 
   /**
@@ -164,34 +174,40 @@ export class Deployment {
    */
   async down(hosts = this.#hosts.inventory.hosts, isRequested = true): Promise<number> {
     await this.#hosts.forEachHost(hosts, async (deployed, host) => {
-      const found = await deployed.inspect();
-      const kept = found === null ? new Map() : await deployed.remove();
-      if (found !== null && kept.size === 0) this.#hosts.notice(host, "removed ~/mpcomm-deploy");
+      const state = await deployed.inspect();
+      const remainingOwners = state === null ? new Map() : await deployed.remove();
+      if (state !== null && remainingOwners.size === 0) {
+        this.#hosts.notice(host, "removed ~/mpcomm-deploy");
+      }
       if (!isRequested) return;
-      if (found === null) this.#hosts.notice(host, "nothing was deployed");
-      for (const [role, who] of kept) {
-        const what = role === "compare" ? "run and its results stay" : `${role} stays`;
-        this.#hosts.notice(host, `the ${what}: used by ${who} ("--force" removes it too)`);
+      if (state === null) this.#hosts.notice(host, "nothing was deployed");
+      for (const [role, owner] of remainingOwners) {
+        const subject = role === "compare" ? "run and its results stay" : `${role} stays`;
+        this.#hosts.notice(host, `the ${subject}: used by ${owner} ("--force" removes it too)`);
       }
     });
     return 0;
   }
 
-  /**
-   * Installs mpcomm on the hosts and checks them, without starting or stopping any group process.
-   */
-  async #prepare(found: Deployments, isBusy: boolean): Promise<void> {
+  /** Installs mpcomm on the hosts and checks them, without starting or stopping any process. */
+  async #prepare(deployments: Deployments, isRunInProgress: boolean): Promise<void> {
     const { hosts } = this.#hosts.inventory;
     await this.#hosts.refuseSameMachine();
-    const known = this.#hosts.findSecret(found);
-    const secret = known === undefined ? await this.#hosts.agreeOnSecret() : known;
+    const existingSecret = this.#hosts.findSecret(deployments);
+    const secret = existingSecret === undefined
+      ? await this.#hosts.agreeOnSecret()
+      : existingSecret;
     await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
-      const place = this.#hosts.on(host, ssh).createLauncher(executable.sha256, isBusy, secret);
-      if (!isBusy || await isThere(ssh, executable, place)) return place;
+      const launcher = this.#hosts.on(host, ssh).createLauncher(
+        executable.sha256,
+        isRunInProgress,
+        secret,
+      );
+      if (!isRunInProgress || await isThere(ssh, executable, launcher)) return launcher;
       throw new Error("a run is in progress with a different executable, so nothing was changed");
     });
     this.#terminal.notice(describeExperiment(this.#options, this.#hosts.inventory));
-    await this.#hosts.checkNetwork(found);
+    await this.#hosts.checkNetwork(deployments);
   }
 
   /**
@@ -208,44 +224,47 @@ export class Deployment {
   }
 
   /** After a failure, removes the deployments that this call has created, unless a run may need them. */
-  async #undo(before: Deployments): Promise<void> {
+  async #rollBack(initialDeployments: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     if (this.#labHosts.stop.aborted) return;
-    const now = await this.#hosts.inspect([compare]).catch(() => null);
-    if (now === null || now.get(compare)?.run?.fetchState === "unfetched") {
-      const run = `there ${now === null ? "may be" : "is"} a run on ${compare.host}`;
+    const currentDeployments = await this.#hosts.inspect([compare]).catch(() => null);
+    if (
+      currentDeployments === null ||
+      currentDeployments.get(compare)?.run?.fetchState === "unfetched"
+    ) {
+      const run = `there ${currentDeployments === null ? "may be" : "is"} a run on ${compare.host}`;
       const hint = '"stop" ends it, "fetch" gets its results, "down" removes everything';
       return this.#terminal.warn(
         `nothing was removed: ${run} whose results haven't been fetched (${hint})`,
       );
     }
-    const added = hosts.filter((host) => (before.get(host)?.own.size ?? 0) === 0);
-    if (added.length < hosts.length) {
+    const newHosts = hosts.filter((host) => (initialDeployments.get(host)?.own.size ?? 0) === 0);
+    if (newHosts.length < hosts.length) {
       this.#terminal.warn('earlier deployments stay ("down" removes them)');
     }
-    await this.down(added, false).catch((error) => printFailures(error, this.#terminal));
+    await this.down(newHosts, false).catch((error) => printFailures(error, this.#terminal));
   }
 
-  /** Prints the hosts' answers in the order of the inventory; returns the exit code. */
-  async #print(
+  /** Queries each host and prints the results in inventory order. Returns the exit code. */
+  async #printPerHost(
     event: string,
     hosts: readonly InventoryHost[],
-    ask: (deployed: DeployedHost, host: InventoryHost) => Promise<string>,
+    query: (deployed: DeployedHost, host: InventoryHost) => Promise<string>,
   ): Promise<number> {
-    const answers = await Promise.allSettled(hosts.map(async (host) => {
+    const results = await Promise.allSettled(hosts.map(async (host) => {
       const ssh = await this.#labHosts.connect(host).catch(({ message }) => {
         throw new Error(`can't be reached: ${message}`);
       });
-      return await ask(this.#hosts.on(host, ssh), host);
+      return await query(this.#hosts.on(host, ssh), host);
     }));
-    for (const [i, answer] of answers.entries()) {
+    for (const [i, result] of results.entries()) {
       const { host } = hosts[i]!;
-      const text = answer.status === "fulfilled" ? answer.value : answer.reason.message;
+      const text = result.status === "fulfilled" ? result.value : result.reason.message;
       for (const line of text.trimEnd().split("\n")) {
         this.#terminal.event({ event, host, text: line });
         this.#terminal.result(`${host}: ${line}`);
       }
     }
-    return answers.every(({ status }) => status === "fulfilled") ? 0 : EXIT_FAILURE;
+    return results.every(({ status }) => status === "fulfilled") ? 0 : EXIT_FAILURE;
   }
 }

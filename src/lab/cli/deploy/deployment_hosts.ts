@@ -25,8 +25,7 @@ export class DeploymentHosts {
   readonly #labHosts: LabHosts;
   readonly #terminal: Terminal;
   #hasCheckedNetwork = false;
-  /** Whether the warning about an unauthenticated group has been printed. */
-  #hasWarnedOpen = false;
+  #hasWarnedUnauthenticated = false;
 
   constructor(
     inventory: Inventory,
@@ -77,28 +76,30 @@ export class DeploymentHosts {
 
   /** Returns the state of the deployment on each host. */
   async inspect(hosts = this.#inventory.hosts): Promise<Deployments> {
-    const found = new Map<InventoryHost, DeploymentState | null>();
+    const deployments = new Map<InventoryHost, DeploymentState | null>();
     await this.forEachHost(hosts, async (deployed, host) => {
-      found.set(host, await deployed.inspect());
+      deployments.set(host, await deployed.inspect());
     });
-    return found;
+    return deployments;
   }
 
   /**
    * Returns the secret of the group on these hosts, or undefined if no group is running. Warns and
    * returns null if an earlier version started the group without a secret.
    */
-  findSecret(found: Deployments): string | null | undefined {
+  findSecret(deployments: Deployments): string | null | undefined {
     const { manager, peers } = this.#inventory;
-    const group = formatAddress(manager.manager);
-    const known = [
-      found.get(manager)?.secrets.get("manager"),
-      ...peers.map((host) => found.get(host)).filter((there) => there?.group === group)
-        .map((there) => there?.secrets.get("peer")),
+    const managerAddress = formatAddress(manager.manager);
+    const candidates = [
+      deployments.get(manager)?.secrets.get("manager"),
+      ...peers.map((host) => deployments.get(host)).filter((state) =>
+        state?.group === managerAddress
+      )
+        .map((state) => state?.secrets.get("peer")),
     ];
-    const secret = known.find((each) => each !== undefined);
-    if (secret === null && !this.#hasWarnedOpen) {
-      this.#hasWarnedOpen = true;
+    const secret = candidates.find((candidate) => candidate !== undefined);
+    if (secret === null && !this.#hasWarnedUnauthenticated) {
+      this.#hasWarnedUnauthenticated = true;
       this.#terminal.warn(
         "an earlier version started this group without a secret, so anyone who can reach it can " +
           'join: run "down" and then "up" to secure it',
@@ -107,7 +108,10 @@ export class DeploymentHosts {
     return secret;
   }
 
-  /** Returns the secret for a new group. */
+  /**
+   * Returns the secret for a new group. The manager's host decides, so that concurrent calls get
+   * the same one.
+   */
   async agreeOnSecret(): Promise<string> {
     let secret = newSecret(null);
     await this.forEachHost([this.#inventory.manager], async (deployed) => {
@@ -117,13 +121,13 @@ export class DeploymentHosts {
   }
 
   /** Throws if the host runs a peer of another group, which may be in a run with other hosts. */
-  refuseOtherGroup({ roles }: InventoryHost, found: DeploymentState | null | undefined): void {
+  refuseOtherGroup({ roles }: InventoryHost, state: DeploymentState | null | undefined): void {
     const manager = formatAddress(this.#inventory.manager.manager);
-    const { group = manager, others } = found ?? {};
-    if (group === manager || !roles.has("peer") || this.#isForced) return;
+    const { group: managerAddress = manager, others } = state ?? {};
+    if (managerAddress === manager || !roles.has("peer") || this.#isForced) return;
     const owner = others?.get("peer");
     throw new Error(
-      `its peer belongs to the group of ${group}: run "down" for that group first` +
+      `its peer belongs to the group of ${managerAddress}: run "down" for that group first` +
         (owner === undefined ? "" : `; it is used by ${owner}`),
     );
   }
@@ -132,26 +136,34 @@ export class DeploymentHosts {
    * Throws if two hosts are the same machine: the run would wait for a process that never starts.
    */
   async refuseSameMachine(): Promise<void> {
-    const machines = new Map<string, string>();
+    const hostsByFolderId = new Map<string, string>();
     await this.forEachHost(this.#inventory.hosts, async (deployed, { host }) => {
-      const other = machines.getOrInsert(await deployed.makeFolder(), host);
-      if (other !== host) {
-        throw new Error(`it is the same machine as ${other}, or shares its home folder`);
+      const firstHost = hostsByFolderId.getOrInsert(await deployed.makeFolder(), host);
+      if (firstHost !== host) {
+        throw new Error(`it is the same machine as ${firstHost}, or shares its home folder`);
       }
     });
   }
 
   /** Checks that the hosts can reach each other, at most once per call and never during a run. */
-  async checkNetwork(found: Deployments): Promise<void> {
-    const isBusy = found.values().some((deployed) => deployed?.running.has("compare"));
-    if (this.#hasCheckedNetwork || isBusy) return;
+  async checkNetwork(deployments: Deployments): Promise<void> {
+    const isRunInProgress = deployments.values().some((deployed) =>
+      deployed?.running.has("compare")
+    );
+    if (this.#hasCheckedNetwork || isRunInProgress) return;
     this.#hasCheckedNetwork = true;
     const installed = new Map<InventoryHost, InstalledHost>();
     await forEachHost(this.#inventory.hosts, async (host) => {
       const ssh = await this.#labHosts.connect(host);
       installed.set(host, { ssh, launcher: this.on(host, ssh).executable });
     });
-    await checkNetwork(this.#inventory, installed, this.#labHosts.stop, this.#terminal, found);
+    await checkNetwork(
+      this.#inventory,
+      installed,
+      this.#labHosts.stop,
+      this.#terminal,
+      deployments,
+    );
   }
 
   notice({ host }: InventoryHost, text: string): void {
@@ -160,19 +172,19 @@ export class DeploymentHosts {
 }
 
 /** Describes the processes on a host, and the latest run, for `status`. */
-export function describeState({ roles }: InventoryHost, found: DeploymentState): string[] {
-  const others = (role: string) => {
-    const owner = found.others.get(role);
+export function describeState({ roles }: InventoryHost, state: DeploymentState): string[] {
+  const describeOwner = (role: string) => {
+    const owner = state.others.get(role);
     return owner === undefined ? "" : `, used by ${owner}`;
   };
-  const lines = SERVERS.filter((role) => found.running.has(role))
-    .map((role) => `${role} ${found.running.get(role)}${others(role)}`);
-  return roles.has("compare") ? [...lines, describeRun(found) + others("compare")] : lines;
+  const lines = SERVERS.filter((role) => state.running.has(role))
+    .map((role) => `${role} ${state.running.get(role)}${describeOwner(role)}`);
+  return roles.has("compare") ? [...lines, describeRun(state) + describeOwner("compare")] : lines;
 }
 
 /** Throws if the run on the compare host belongs to another inventory. */
-export function refuseForeignRun(compare: InventoryHost, found: Deployments): void {
-  const owner = found.get(compare)?.others.get("compare");
+export function refuseForeignRun(compare: InventoryHost, deployments: Deployments): void {
+  const owner = deployments.get(compare)?.others.get("compare");
   if (owner === undefined) return;
   throw hostFailure(
     compare,
@@ -185,18 +197,18 @@ export function refuseForeignRun(compare: InventoryHost, found: Deployments): vo
  */
 export function missingServer(
   { roles }: InventoryHost,
-  found: DeploymentState | null,
+  state: DeploymentState | null,
 ): string | undefined {
   const role = SERVERS.find((role) =>
-    roles.has(role) && !(found?.running.has(role) && found.own.has(role))
+    roles.has(role) && !(state?.running.has(role) && state.own.has(role))
   );
   if (role === undefined) return undefined;
-  return `the ${role} ${found?.running.has(role) ? "isn't this inventory's" : "isn't running"}`;
+  return `the ${role} ${state?.running.has(role) ? "isn't this inventory's" : "isn't running"}`;
 }
 
 function describeRun({ run, running }: DeploymentState): string {
   if (run === null) return "no run so far";
   if (running.has("compare")) return `run in progress since ${run.id}: ${run.commandLine}`;
-  const fate = run.fetchState === "unfetched" ? "results not fetched yet" : "results fetched";
-  return `run of ${run.id} ended with exit code ${run.code}, ${fate}`;
+  const fetchNote = run.fetchState === "unfetched" ? "results not fetched yet" : "results fetched";
+  return `run of ${run.id} ended with exit code ${run.code}, ${fetchNote}`;
 }

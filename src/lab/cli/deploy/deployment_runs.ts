@@ -27,13 +27,13 @@ export class DeploymentRuns {
   }
 
   /** Starts a run, or reattaches to a run with the same options. */
-  async run(fate: DeployedRun["fetchState"] = "fetched"): Promise<number> {
+  async run(fetchState: DeployedRun["fetchState"] = "fetched"): Promise<number> {
     await this.#hosts.resolveAliases();
     const { compare } = this.#hosts.inventory;
-    const found = await this.#hosts.inspect();
-    const { run = null, running } = found.get(compare) ?? {};
+    const deployments = await this.#hosts.inspect();
+    const { run = null, running } = deployments.get(compare) ?? {};
     const isRunning = running?.has("compare");
-    if (run?.fetchState === "unfetched") refuseForeignRun(compare, found);
+    if (run?.fetchState === "unfetched") refuseForeignRun(compare, deployments);
     if (run?.fetchState === "unfetched" && run.commandLine === this.runCommandLine) {
       const state = isRunning ? "is in progress: showing its output" : "has ended in the meantime";
       this.#hosts.notice(compare, `the run ${state}`);
@@ -50,23 +50,25 @@ export class DeploymentRuns {
         );
         await this.fetch();
       }
-      await this.#start(found);
+      await this.#start(deployments);
     }
-    const texts = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
-    let code = EXIT_FAILURE;
+    const sanitizers = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
+    let exitCode = EXIT_FAILURE;
     await this.#hosts.forEachHost([compare], async (deployed) => {
-      code = await deployed.follow((to, bytes) => this.#terminal.relay(to, texts[to].push(bytes)));
+      exitCode = await deployed.follow((streamName, bytes) =>
+        this.#terminal.relay(streamName, sanitizers[streamName].push(bytes))
+      );
     });
-    await this.fetch(fate);
-    return code;
+    await this.fetch(fetchState);
+    return exitCode;
   }
 
   /** Stops the current run, and fetches its results so far. */
   async stop(): Promise<number> {
     const { compare } = this.#hosts.inventory;
-    const found = await this.#hosts.inspect([compare]);
-    const isRunning = found.get(compare)?.running.has("compare");
-    if (isRunning) refuseForeignRun(compare, found);
+    const deployments = await this.#hosts.inspect([compare]);
+    const isRunning = deployments.get(compare)?.running.has("compare");
+    if (isRunning) refuseForeignRun(compare, deployments);
     this.#hosts.notice(compare, isRunning ? "stopping the run" : "no run is in progress");
     if (!isRunning) return 0;
     await this.#hosts.forEachHost([compare], (deployed) => deployed.stop("compare"));
@@ -74,49 +76,49 @@ export class DeploymentRuns {
   }
 
   /** Fetches the results of the latest run, and marks them as fetched on the compare host. */
-  async fetch(fate: DeployedRun["fetchState"] = "fetched"): Promise<number> {
+  async fetch(fetchState: DeployedRun["fetchState"] = "fetched"): Promise<number> {
     const { file, hosts, compare } = this.#hosts.inventory;
-    const found = await this.#hosts.inspect([compare]);
-    const { run = null, running } = found.get(compare) ?? {};
+    const deployments = await this.#hosts.inspect([compare]);
+    const { run = null, running } = deployments.get(compare) ?? {};
     if (run === null) throw hostFailure(compare, "no run has been started");
-    refuseForeignRun(compare, found);
+    refuseForeignRun(compare, deployments);
     if (running?.has("compare")) throw hostFailure(compare, "the run is still in progress");
     await this.#hosts.forEachHost([compare], async (deployed) => {
-      const folder = await saveResults(this.#options.results, run.id, async (part) => {
-        await unpack(deployed.results(), part);
-        await Deno.copyFile(file, `${part}/inventory.txt`);
-        await Deno.mkdir(`${part}/hosts`);
+      const folder = await saveResults(this.#options.results, run.id, async (tempFolder) => {
+        await unpack(deployed.results(), tempFolder);
+        await Deno.copyFile(file, `${tempFolder}/inventory.txt`);
+        await Deno.mkdir(`${tempFolder}/hosts`);
         // The log of an unreachable host is skipped, but failing to write a log is an error.
         const logs = new Map<string, string>();
         await this.#hosts.forEachHost(hosts, async (deployed, { host }) => {
           logs.set(host, await deployed.logs());
         }).catch((error) => printFailures(error, this.#terminal));
         for (const [host, text] of logs) {
-          await Deno.writeTextFile(`${part}/hosts/${host}.log`, text);
+          await Deno.writeTextFile(`${tempFolder}/hosts/${host}.log`, text);
         }
       });
       this.#terminal.notice(`results: ${folder}`);
-      await deployed.mark(fate);
+      await deployed.mark(fetchState);
     });
     return 0;
   }
 
-  async #start(found: Deployments): Promise<void> {
+  async #start(deployments: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     await forEachHost(hosts, (host) => {
-      const missing = missingServer(host, found.get(host) ?? null);
-      if (missing !== undefined) {
-        throw new Error(`can't start a run: ${missing} ("up" starts it)`);
+      const missingServerError = missingServer(host, deployments.get(host) ?? null);
+      if (missingServerError !== undefined) {
+        throw new Error(`can't start a run: ${missingServerError} ("up" starts it)`);
       }
     });
-    await this.#hosts.checkNetwork(found);
-    const secret = this.#hosts.findSecret(found) ?? null;
+    await this.#hosts.checkNetwork(deployments);
+    const secret = this.#hosts.findSecret(deployments) ?? null;
     const id = new Date().toISOString().replaceAll(":", "-");
     await this.#hosts.forEachHost(
       [compare],
       (deployed) => deployed.startRun(id, this.#runArgs(), secret),
     );
-    this.#hosts.notice(compare, `the run has begun: ${this.runCommandLine}`);
+    this.#hosts.notice(compare, `the run has started: ${this.runCommandLine}`);
   }
 
   /** The comparison server's command line, which the compare host stores to identify the run. */
@@ -124,7 +126,6 @@ export class DeploymentRuns {
     return commandLine(this.#runArgs());
   }
 
-  /** Returns the comparison server's arguments. */
   #runArgs(): string[] {
     const { peers, manager } = this.#hosts.inventory;
     const experiment = {
@@ -157,16 +158,16 @@ export async function saveResults(
   write: (folder: string) => Promise<void>,
 ): Promise<string> {
   const folder = `${parent}/${id}`;
-  const part = `${parent}/.${id}.${crypto.randomUUID()}`;
-  await Deno.mkdir(part, { recursive: true });
+  const tempFolder = `${parent}/.${id}.${crypto.randomUUID()}`;
+  await Deno.mkdir(tempFolder, { recursive: true });
   try {
-    await write(part);
+    await write(tempFolder);
     await Deno.remove(folder, { recursive: true }).catch((error) => {
       if (!(error instanceof Deno.errors.NotFound)) throw error;
     });
-    await Deno.rename(part, folder);
+    await Deno.rename(tempFolder, folder);
   } catch (error) {
-    await Deno.remove(part, { recursive: true });
+    await Deno.remove(tempFolder, { recursive: true });
     // A concurrent fetch of the same results finished first.
     if ((error as NodeJS.ErrnoException).code !== "ENOTEMPTY") throw error;
   }
@@ -187,7 +188,10 @@ async function unpack(archive: AsyncIterable<Uint8Array>, folder: string): Promi
     stderr: "piped",
   });
   const stderr = collect(tar.stderr);
-  const pipeError = await ReadableStream.from(archive).pipeTo(tar.stdin).then(() => null, (e) => e);
+  const pipeError = await ReadableStream.from(archive).pipeTo(tar.stdin).then(
+    () => null,
+    (error) => error,
+  );
   if (!(await tar.status).success) throw new Error((await stderr).split("\n")[0]);
   if (pipeError !== null) throw pipeError;
 }

@@ -27,8 +27,8 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   if (["all", "run", "fetch", "stop"].includes(verb)) {
     await makeOutputFolder(results, "--results", terminal);
   }
-  const find = async () => await Executables.find(options.executables);
-  const executables = ["all", "up", "check"].includes(verb) ? await find() : null;
+  const findExecutables = async () => await Executables.find(options.executables);
+  const executables = ["all", "up", "check"].includes(verb) ? await findExecutables() : null;
   using signals = catchSignals({ terminal });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
   signals.stop.addEventListener("abort", () => labHosts.kill());
@@ -37,8 +37,8 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
     hosts.map((host) => ({ ...host, roles: [...host.roles], line: 0 })),
   );
   const claim = await createClaim(file, contents, formatAddress(manager.manager));
-  const on = new DeploymentHosts(inventory, claim, options.force, labHosts, terminal);
-  const deployment = new Deployment(options, on, executables, labHosts, terminal);
+  const deploymentHosts = new DeploymentHosts(inventory, claim, options.force, labHosts, terminal);
+  const deployment = new Deployment(options, deploymentHosts, executables, labHosts, terminal);
   try {
     await labHosts.open();
     return await deployment[verb]();

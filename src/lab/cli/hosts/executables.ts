@@ -23,8 +23,8 @@ const PLATFORMS: ReadonlyMap<string, string> = new Map([
 export class Executables {
   readonly #folder: string;
   /** The executable for this machine's platform; null to look for it in the folder. */
-  readonly #own: string | null;
-  readonly #read = new Map<string, Promise<Executable>>();
+  readonly #localExecutable: string | null;
+  readonly #cache = new Map<string, Promise<Executable>>();
 
   /**
    * Locates the release folder.
@@ -34,14 +34,14 @@ export class Executables {
    */
   static async find(folder: string | undefined): Promise<Executables> {
     if (folder === undefined) {
-      const own = runningExecutable();
-      if (own === null) {
+      const localExecutable = findRunningExecutable();
+      if (localExecutable === null) {
         throw new UsageError(
           "--executables: there is no executable to copy, because this mpcomm isn't one: run " +
             "'deno task release' in its source tree to build executables in dist/release",
         );
       }
-      return new Executables(/^(.*)[\\/]/.exec(own)?.[1] ?? ".", own);
+      return new Executables(/^(.*)[\\/]/.exec(localExecutable)?.[1] ?? ".", localExecutable);
     }
     const info = await Deno.stat(folder).catch((error) => {
       throw inputError(error, "--executables", `${folder}: ${fileReason(error)}`);
@@ -50,9 +50,9 @@ export class Executables {
     return new Executables(folder, null);
   }
 
-  private constructor(folder: string, own: string | null) {
+  private constructor(folder: string, localExecutable: string | null) {
     this.#folder = folder;
-    this.#own = own;
+    this.#localExecutable = localExecutable;
   }
 
   /**
@@ -66,22 +66,24 @@ export class Executables {
     if (platform === undefined) {
       throw new Error(`there is no mpcomm for its platform, ${system === "" ? "unknown" : system}`);
     }
-    const path = this.#own !== null && platform === ownPlatform()
-      ? this.#own
+    const path = this.#localExecutable !== null && platform === ownPlatform()
+      ? this.#localExecutable
       : `${this.#folder}/mpcomm-${platform}`;
-    let reading = this.#read.get(path);
-    if (reading === undefined) {
-      reading = readExecutable(path);
-      this.#read.set(path, reading);
+    let pendingRead = this.#cache.get(path);
+    if (pendingRead === undefined) {
+      pendingRead = readExecutable(path);
+      this.#cache.set(path, pendingRead);
     }
-    const executable = await reading.catch((error) => {
+    const executable = await pendingRead.catch((error) => {
       throw new Error(
         `no executable for ${platform}: ${path}: ${fileReason(error)} (see --executables)`,
         { cause: error },
       );
     });
-    const sum = path === this.#own ? null : await readChecksum(this.#folder, `mpcomm-${platform}`);
-    if (sum === null || sum === executable.sha256) return executable;
+    const checksum = path === this.#localExecutable
+      ? null
+      : await readChecksum(this.#folder, `mpcomm-${platform}`);
+    if (checksum === null || checksum === executable.sha256) return executable;
     throw new Error(`${path} doesn't match the SHA256SUMS in its folder`);
   }
 }
@@ -103,21 +105,21 @@ async function readChecksum(folder: string, name: string): Promise<string | null
  * @throws {SyntaxError} with file and line, for a malformed line: ignoring it would skip a check.
  */
 export function parseChecksums(text: string, path: string): ReadonlyMap<string, string> {
-  const sums = new Map<string, string>();
+  const checksums = new Map<string, string>();
   for (const { text: row, line } of parseRows(text)) {
-    const untagged = row.replace(/^SHA256 \((.+)\) = (\w+)$/, "$2 $1"); // The BSD format.
-    const [, sum, name] = /^([0-9a-f]{64})\s+\*?(?:\.\/)?(.*[^,;])$/i.exec(untagged) ?? [];
-    if (sum === undefined || name === undefined || /[0-9a-f]{64}\s/i.test(name)) {
+    const gnuRow = row.replace(/^SHA256 \((.+)\) = (\w+)$/, "$2 $1"); // Converts the BSD format.
+    const [, checksum, name] = /^([0-9a-f]{64})\s+\*?(?:\.\/)?(.*[^,;])$/i.exec(gnuRow) ?? [];
+    if (checksum === undefined || name === undefined || /[0-9a-f]{64}\s/i.test(name)) {
       throw new SyntaxError(`${path}:${line}: expected one checksum and one file name`);
     }
-    sums.set(name, sum.toLowerCase());
+    checksums.set(name, checksum.toLowerCase());
   }
-  if (sums.size === 0) throw new SyntaxError(`${path}: lists no files`);
-  return sums;
+  if (checksums.size === 0) throw new SyntaxError(`${path}: lists no files`);
+  return checksums;
 }
 
 /** Returns the path of the running executable, or null when running from source or from npm. */
-function runningExecutable(): string | null {
+function findRunningExecutable(): string | null {
   if (Deno.build.standalone) return Deno.execPath();
   return ownVariable(EXECUTABLE_VARIABLE) || null;
 }

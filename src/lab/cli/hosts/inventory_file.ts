@@ -7,7 +7,7 @@
  * tokyo                   ap-northeast-1   peer                  address=203.0.113.30 port=5690
  * ```
  *
- * See `typed_files` for the other accepted formats.
+ * See cli/config_files/config_file.ts for the other accepted formats.
  */
 
 import { type Address, formatAddress, isUnspecified } from "../../../base/address.ts";
@@ -49,23 +49,24 @@ export interface Inventory {
   readonly peers: readonly InventoryHost[];
 }
 
-/** The default UDP and TCP port of a peer. */
-const PEER_PORT = 5680;
-/** The default TCP port of the manager. */
-const MANAGER_PORT = 5678;
+/** Used for both UDP and TCP. */
+const DEFAULT_PEER_PORT = 5680;
+const DEFAULT_MANAGER_PORT = 5678;
 const MAX_PEERS = 200;
 const MAX_FILE_BYTES = 2 ** 20;
 
-const HOST = /^(?:[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*@)?[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*$/;
+const HOST_PATTERN = /^(?:[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*@)?[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*$/;
 /** Matches an unquoted list of roles, which a CSV reader would split into several columns. */
-const SEVERAL_ROLES = new RegExp(`,((?:${ROLES.join("|")})(?:,(?:${ROLES.join("|")}))+)(?=,|$)`);
-const REGION = /^[A-Za-z0-9._][A-Za-z0-9._-]{0,63}$/;
+const UNQUOTED_ROLES_PATTERN = new RegExp(
+  `,((?:${ROLES.join("|")})(?:,(?:${ROLES.join("|")}))+)(?=,|$)`,
+);
+const REGION_PATTERN = /^[A-Za-z0-9._][A-Za-z0-9._-]{0,63}$/;
 /** The keys allowed in KEY=VALUE pairs after the columns. */
-const KEYS = ["address", "port", "manager-port", "name"] as const;
+const OPTIONAL_KEYS = ["address", "port", "manager-port", "name"] as const;
 
-type Field = "host" | "region" | "roles" | typeof KEYS[number];
+type Field = "host" | "region" | "roles" | typeof OPTIONAL_KEYS[number];
 
-const HOSTS = new FileSchema<Field>({
+const INVENTORY_SCHEMA = new FileSchema<Field>({
   fields: {
     host: ["ssh", "ssh host", "host name", "machine", "server", "vm"],
     region: ["zone", "location", "place"],
@@ -95,12 +96,12 @@ export async function readInventory(
   });
   if (topology === undefined) return inventory;
   await checkTopologyRereadable(topology);
-  const known = await loadTopology(topology, warn).catch((error) => {
+  const loadedTopology = await loadTopology(topology, warn).catch((error) => {
     throw inputError(error, "--topology");
   });
   for (const { region, line } of inventory.peers) {
     try {
-      knownRegion(known, region);
+      knownRegion(loadedTopology, region);
     } catch (error) {
       throw inputError(error, `--inventory: ${inventory.file}:${line}`);
     }
@@ -127,40 +128,42 @@ export async function loadInventory(path: string, warn?: Warn): Promise<Inventor
  */
 export async function parseInventory(text: string, file: string, warn?: Warn): Promise<Inventory> {
   const hosts: InventoryHost[] = [];
-  const withRole = (role: Role) => hosts.filter(({ roles }) => roles.has(role));
+  const hostsWithRole = (role: Role) => hosts.filter(({ roles }) => roles.has(role));
   const check = (entry: Entry<Field>) => readHost(entry, []);
-  for (const entry of await readEntries(text, file, HOSTS, { check, warn })) {
+  for (const entry of await readEntries(text, file, INVENTORY_SCHEMA, { check, warn })) {
     const location = `${file}:${entry.line}`;
     hosts.push(inContext(location, () => checkConflicts(readHost(entry, hosts), hosts)));
     // Check inside the loop, because comparing each host with all earlier ones is quadratic.
-    if (withRole("peer").length > MAX_PEERS) {
+    if (hostsWithRole("peer").length > MAX_PEERS) {
       throw new SyntaxError(`${location}: a group has at most ${MAX_PEERS} processes`);
     }
   }
   if (hosts.length === 0) throw new SyntaxError(`${file}: lists no hosts`);
-  const [manager] = withRole("manager");
-  const [compare] = withRole("compare");
-  const peers = withRole("peer");
+  const [manager] = hostsWithRole("manager");
+  const [compare] = hostsWithRole("compare");
+  const peers = hostsWithRole("peer");
   if (manager === undefined) throw new SyntaxError(`${file}: no host is the manager`);
   if (compare === undefined) throw new SyntaxError(`${file}: no host has the role compare`);
   if (peers.length === 0) throw new SyntaxError(`${file}: no host is a peer`);
   return { file, hosts, manager, compare, peers };
 }
 
-function readHost(entry: Entry<Field>, earlier: readonly InventoryHost[]): InventoryHost {
+function readHost(entry: Entry<Field>, earlierHosts: readonly InventoryHost[]): InventoryHost {
   const host = entry.get("host");
   const region = entry.get("region");
   const rolesText = entry.get("roles");
-  if (!HOST.test(host)) throw new SyntaxError(`${quote(host)} is not a host name for ssh`);
+  if (!HOST_PATTERN.test(host)) throw new SyntaxError(`${quote(host)} is not a host name for ssh`);
   // With two or more colons, it is an IPv6 address.
   if (/^[^:]*:[^:]*$/.test(host)) {
     throw new SyntaxError(`${quote(host)}: put the port for ssh in its configuration (Port)`);
   }
-  if (!REGION.test(region)) throw new SyntaxError(`${quote(region)} can't be the name of a region`);
+  if (!REGION_PATTERN.test(region)) {
+    throw new SyntaxError(`${quote(region)} can't be the name of a region`);
+  }
   const roles = readRoles(rolesText);
-  const [, several] = SEVERAL_ROLES.exec(entry.text) ?? [];
-  if (several?.split(",").some((role) => !roles.has(role as Role))) {
-    throw new SyntaxError(`put several roles in quotes: "${several}"`);
+  const [, unquotedRoles] = UNQUOTED_ROLES_PATTERN.exec(entry.text) ?? [];
+  if (unquotedRoles?.split(",").some((role) => !roles.has(role as Role))) {
+    throw new SyntaxError(`put several roles in quotes: "${unquotedRoles}"`);
   }
   const address = entry.find("address") ?? withoutUser(host);
   const [, port] = /^[^:]+:(\d+)$/.exec(address) ?? [];
@@ -174,9 +177,9 @@ function readHost(entry: Entry<Field>, earlier: readonly InventoryHost[]): Inven
     host,
     region,
     roles,
-    peer: readAddress(address, entry.find("port") ?? String(PEER_PORT)),
-    manager: readAddress(address, entry.find("manager-port") ?? String(MANAGER_PORT)),
-    name: parseName(entry.find("name") ?? defaultName(region, earlier)),
+    peer: readAddress(address, entry.find("port") ?? String(DEFAULT_PEER_PORT)),
+    manager: readAddress(address, entry.find("manager-port") ?? String(DEFAULT_MANAGER_PORT)),
+    name: parseName(entry.find("name") ?? defaultName(region, earlierHosts)),
     line: entry.line,
   };
 }
@@ -195,64 +198,73 @@ function isRole(word: string): word is Role {
  */
 function readRoles(text: string): ReadonlySet<Role> {
   const roles = new Set<Role>();
-  for (const typed of text.replace(/^\[(.*)\]$/, "$1").split(/[\s,;]+/)) {
-    const word = isRole(typed.toLowerCase()) ? typed.toLowerCase() : typed;
+  for (const token of text.replace(/^\[(.*)\]$/, "$1").split(/[\s,;]+/)) {
+    const word = isRole(token.toLowerCase()) ? token.toLowerCase() : token;
     if (isRole(word)) {
       if (roles.has(word)) throw new SyntaxError(`the role ${word} is given twice`);
       roles.add(word);
       continue;
     }
     const [, key] = /^([^=]*)=/.exec(word) ?? [];
-    const known = KEYS.find((each) => each === (key ?? word));
-    if (known !== undefined) {
-      throw new SyntaxError(`${known} has no value: write ${known}=VALUE`);
+    const knownKey = OPTIONAL_KEYS.find((candidate) => candidate === (key ?? word));
+    if (knownKey !== undefined) {
+      throw new SyntaxError(`${knownKey} has no value: write ${knownKey}=VALUE`);
     }
     if (key === undefined) {
       throw new SyntaxError(`${quote(word)} is not a role: use ${ROLES.join(", ")}`);
     }
-    throw new SyntaxError(`${quote(key)} is not a key: use ${KEYS.join(", ")}`);
+    throw new SyntaxError(`${quote(key)} is not a key: use ${OPTIONAL_KEYS.join(", ")}`);
   }
   return roles;
 }
 
 /** @throws {SyntaxError} if other hosts can't send to the address. */
 function readAddress(host: string, port: string): Address {
-  const isBare = host.includes(":") && !host.startsWith("[");
-  const address = parseAddress(`${isBare ? `[${host}]` : host}:${port}`, 1);
+  const isBareIPv6 = host.includes(":") && !host.startsWith("[");
+  const address = parseAddress(`${isBareIPv6 ? `[${host}]` : host}:${port}`, 1);
   if (!isUnspecified(address.host)) return address;
   throw new SyntaxError(`${host} isn't an address that others can reach: write address=ADDR`);
 }
 
-/** Returns the region's name, numbered from the region's second host on. */
-function defaultName(region: string, earlier: readonly InventoryHost[]): string {
-  const before = earlier.filter((other) => other.region === region);
-  return before.length === 0 ? region : `${region}-${before.length + 1}`;
+/**
+ * Returns a peer's default name: `REGION` for the region's first host, then `REGION-2`, and so on.
+ */
+function defaultName(region: string, earlierHosts: readonly InventoryHost[]): string {
+  const sameRegionHosts = earlierHosts.filter((otherHost) => otherHost.region === region);
+  return sameRegionHosts.length === 0 ? region : `${region}-${sameRegionHosts.length + 1}`;
 }
 
 /** Returns the host, or throws if it conflicts with an earlier one. */
-function checkConflicts(host: InventoryHost, earlier: readonly InventoryHost[]): InventoryHost {
-  for (const other of earlier) {
-    const where = `on line ${other.line}`;
-    if (other.host === host.host) throw new SyntaxError(`${host.host} is already ${where}`);
+function checkConflicts(
+  host: InventoryHost,
+  earlierHosts: readonly InventoryHost[],
+): InventoryHost {
+  for (const otherHost of earlierHosts) {
+    const location = `on line ${otherHost.line}`;
+    if (otherHost.host === host.host) throw new SyntaxError(`${host.host} is already ${location}`);
     for (const role of ["manager", "compare"] as const) {
-      if (!host.roles.has(role) || !other.roles.has(role)) continue;
-      throw new SyntaxError(`${other.host} ${where} already has the role ${role}`);
+      if (!host.roles.has(role) || !otherHost.roles.has(role)) continue;
+      throw new SyntaxError(`${otherHost.host} ${location} already has the role ${role}`);
     }
-    if (sharesManagerAddress(host, other)) {
+    if (sharesManagerAddress(host, otherHost)) {
       throw new SyntaxError(
-        `${formatAddress(host.peer)} is already the manager's address, ${where}`,
+        `${formatAddress(host.peer)} is already the manager's address, ${location}`,
       );
     }
-    if (sharesManagerAddress(other, host)) {
-      throw new SyntaxError(`${formatAddress(other.peer)} is taken by ${other.host} ${where}`);
+    if (sharesManagerAddress(otherHost, host)) {
+      throw new SyntaxError(
+        `${formatAddress(otherHost.peer)} is taken by ${otherHost.host} ${location}`,
+      );
     }
-    if (!host.roles.has("peer") || !other.roles.has("peer")) continue;
-    if (other.name === host.name) {
-      throw new SyntaxError(`${host.name} is the name of ${other.host} ${where}: write name=NAME`);
+    if (!host.roles.has("peer") || !otherHost.roles.has("peer")) continue;
+    if (otherHost.name === host.name) {
+      throw new SyntaxError(
+        `${host.name} is the name of ${otherHost.host} ${location}: write name=NAME`,
+      );
     }
     const address = formatAddress(host.peer);
-    if (formatAddress(other.peer) === address) {
-      throw new SyntaxError(`${address} is the address of ${other.host} ${where}`);
+    if (formatAddress(otherHost.peer) === address) {
+      throw new SyntaxError(`${address} is the address of ${otherHost.host} ${location}`);
     }
   }
   const { roles, peer, manager } = host;
@@ -263,7 +275,7 @@ function checkConflicts(host: InventoryHost, earlier: readonly InventoryHost[]):
 }
 
 /** Returns whether the peer on `host` would share its address with the manager on `other`. */
-function sharesManagerAddress(host: InventoryHost, other: InventoryHost): boolean {
-  return host.roles.has("peer") && other.roles.has("manager") &&
-    formatAddress(host.peer) === formatAddress(other.manager);
+function sharesManagerAddress(host: InventoryHost, otherHost: InventoryHost): boolean {
+  return host.roles.has("peer") && otherHost.roles.has("manager") &&
+    formatAddress(host.peer) === formatAddress(otherHost.manager);
 }

@@ -46,10 +46,10 @@ export async function startPeers(
 ): Promise<void> {
   const link = linkOverride(options);
   const { countCrashes = () => 0 } = options;
-  let started = 0;
+  let startedCount = 0;
   await forEachHost(peers, async (host) => {
     const { ssh, launcher } = labHosts.at(host);
-    const topology = await topologyArgs(options, ssh, launcher);
+    const topology = await prepareTopologyArgs(options, ssh, launcher);
     const args = [
       "peer",
       "--manager",
@@ -69,7 +69,9 @@ export async function startPeers(
       terminal.error(`${host.name} can't be restarted: ${reason}`);
     }, launcher).catch(rethrowWithHint);
     // With --live, the comparison server shows how many have registered.
-    if (!options.live) terminal.progress(`Starting processes: ${++started} of ${peers.length}`);
+    if (!options.live) {
+      terminal.progress(`Starting processes: ${++startedCount} of ${peers.length}`);
+    }
   }).finally(() => terminal.progress(""));
 }
 
@@ -80,16 +82,16 @@ function rethrowWithHint({ message }: Error): never {
 }
 
 /** Returns a peer's topology arguments, copying a topology file to its host if necessary. */
-async function topologyArgs(
+async function prepareTopologyArgs(
   { topology }: NetworkOptions,
   ssh: SshHost,
   { environment }: RemoteLauncher,
 ): Promise<string[]> {
   if (topology === undefined) return [];
   if (BUILT_IN_TOPOLOGIES.has(topology)) return ["--topology", topology];
-  const copy = `${environment.TMPDIR}/topology`;
-  await ssh.run(`cat >${shellQuote(copy)}`, { bytes: await Deno.readFile(topology) });
-  return ["--topology", copy];
+  const remoteCopy = `${environment.TMPDIR}/topology`;
+  await ssh.run(`cat >${shellQuote(remoteCopy)}`, { bytes: await Deno.readFile(topology) });
+  return ["--topology", remoteCopy];
 }
 
 /** Returns the sentence that announces the experiment. */

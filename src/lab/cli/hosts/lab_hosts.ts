@@ -24,10 +24,10 @@ import type { InventoryHost } from "./inventory_file.ts";
 const SOCKET_NAME_BYTES = 22;
 
 /** A path without characters that ssh would interpret. */
-const PLAIN_PATH = /^[\w/.,=+ -]*$/;
+const SAFE_PATH_PATTERN = /^[\w/.,=+ -]*$/;
 
 const BYTES_PER_MB = 1e6;
-const RETRY_MS: Millis = 2000;
+const RETRY_DELAY_MS: Millis = 2000;
 
 /** A host on which mpcomm can be started. */
 export interface ReadyHost {
@@ -52,13 +52,13 @@ export class LabHosts implements AsyncDisposable {
   readonly #options: ConnectOptions;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
-  /** Keyed by the host's name in the inventory, like the connections. */
+  /** Both maps are keyed by the host's name in the inventory. */
   readonly #launchers = new Map<string, RemoteLauncher>();
-  readonly #connected = new Map<string, SshHost>();
+  readonly #connections = new Map<string, SshHost>();
   readonly #startedAt = performance.now();
   #sshArgs: readonly string[] = [];
-  #folder: string | null = null;
-  #sockets = 0;
+  #socketFolder: string | null = null;
+  #nextSocketId = 0;
 
   /** @param stop Cancels pending connection attempts. */
   constructor(options: ConnectOptions, terminal: Terminal, stop: AbortSignal) {
@@ -80,7 +80,7 @@ export class LabHosts implements AsyncDisposable {
     this.#sshArgs = await detectSsh().catch(({ message }) => {
       throw new HostFailures([message]);
     });
-    this.#folder = makeSocketFolder(SOCKET_NAME_BYTES, PLAIN_PATH);
+    this.#socketFolder = makeSocketFolder(SOCKET_NAME_BYTES, SAFE_PATH_PATTERN);
   }
 
   /** Returns the `HostName` that ssh uses for a host, or null if ssh doesn't report one. */
@@ -95,28 +95,28 @@ export class LabHosts implements AsyncDisposable {
    * @throws {Error} with a one-line message, if the connection fails.
    */
   async connect(host: InventoryHost): Promise<SshHost> {
-    const known = this.#connected.get(host.host);
-    if (known?.closeReason === null) return known;
+    const existing = this.#connections.get(host.host);
+    if (existing?.closeReason === null) return existing;
     const { waitMs = 0, sshConfig: config = null, acceptNewHostKeys } = this.#options;
     const options: SshOptions = {
       config,
       acceptNewHostKeys,
-      folder: this.#folder!,
+      folder: this.#socketFolder!,
       extraArgs: this.#sshArgs,
     };
-    for (let isFirst = true;; isFirst = false) {
+    for (let isFirstAttempt = true;; isFirstAttempt = false) {
       try {
-        const ssh = await SshHost.connect(host.host, this.#sockets++, options, this.#stop);
-        this.#connected.set(host.host, ssh);
+        const ssh = await SshHost.connect(host.host, this.#nextSocketId++, options, this.#stop);
+        this.#connections.set(host.host, ssh);
         return ssh;
       } catch (error) {
         const { message } = error as Error;
-        const isLate = performance.now() - this.#startedAt > waitMs || this.#stop.aborted;
-        if (isLate || !mayBeBooting(message)) throw error;
-        if (isFirst) {
+        const hasTimedOut = performance.now() - this.#startedAt > waitMs || this.#stop.aborted;
+        if (hasTimedOut || !mayBeBooting(message)) throw error;
+        if (isFirstAttempt) {
           this.#terminal.notice(`${host.host}: waiting until it can be reached: ${message}`);
         }
-        await pause(RETRY_MS, this.#stop);
+        await pause(RETRY_DELAY_MS, this.#stop);
       }
     }
   }
@@ -136,27 +136,29 @@ export class LabHosts implements AsyncDisposable {
   ): Promise<void> {
     const onAllHosts = async (work: (host: InventoryHost) => Promise<void>) => {
       if (failures === undefined) return await forEachHost(hosts, work);
-      const remaining = hosts.filter((host) => !failures.has(host));
-      for (const [host, why] of await collectFailures(remaining, work)) failures.set(host, why);
+      const remainingHosts = hosts.filter((host) => !failures.has(host));
+      for (const [host, reason] of await collectFailures(remainingHosts, work)) {
+        failures.set(host, reason);
+      }
     };
-    const progress = hostProgress(hosts.length, this.#terminal);
-    progress({});
-    const stop = () => this.#connected.forEach((host) => host.kill());
-    this.#stop.addEventListener("abort", stop);
+    const reportProgress = createProgressReporter(hosts.length, this.#terminal);
+    reportProgress({});
+    const killConnections = () => this.#connections.forEach((host) => host.kill());
+    this.#stop.addEventListener("abort", killConnections);
     try {
       await onAllHosts(async (host) => {
         await executables.for((await this.connect(host)).system);
       });
       // Nothing is copied until all hosts have been reached.
       await onAllHosts(async (host) => {
-        const ssh = this.#connected.get(host.host)!;
+        const ssh = this.#connections.get(host.host)!;
         const executable = await executables.for(ssh.system);
         const launcher = await createLauncher(host, ssh, executable);
-        await install(ssh, executable, launcher, progress);
+        await install(ssh, executable, launcher, reportProgress);
         this.#launchers.set(host.host, launcher);
       });
     } finally {
-      this.#stop.removeEventListener("abort", stop);
+      this.#stop.removeEventListener("abort", killConnections);
       this.#terminal.progress("");
     }
     if (this.#stop.aborted) return;
@@ -165,21 +167,20 @@ export class LabHosts implements AsyncDisposable {
 
   /** Returns a host that {@linkcode prepare} has set up. */
   at(host: InventoryHost): ReadyHost {
-    return { ssh: this.#connected.get(host.host)!, launcher: this.#launchers.get(host.host)! };
+    return { ssh: this.#connections.get(host.host)!, launcher: this.#launchers.get(host.host)! };
   }
 
   /** Kills all connections immediately. */
   kill(): void {
-    for (const host of this.#connected.values()) host.kill();
-    if (this.#folder !== null) Deno.removeSync(this.#folder, { recursive: true });
-    this.#folder = null;
+    for (const host of this.#connections.values()) host.kill();
+    if (this.#socketFolder !== null) Deno.removeSync(this.#socketFolder, { recursive: true });
+    this.#socketFolder = null;
   }
 
-  /** Closes all connections. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#connected.values().map((host) => host.close()));
-    if (this.#folder !== null) await Deno.remove(this.#folder, { recursive: true });
-    this.#folder = null;
+    await Promise.all(this.#connections.values().map((host) => host.close()));
+    if (this.#socketFolder !== null) await Deno.remove(this.#socketFolder, { recursive: true });
+    this.#socketFolder = null;
   }
 }
 
@@ -191,27 +192,31 @@ async function install(
   ssh: SshHost,
   executable: Executable,
   launcher: RemoteLauncher,
-  progress: ReturnType<typeof hostProgress>,
+  reportProgress: ReturnType<typeof createProgressReporter>,
 ): Promise<void> {
-  const isInstalled = await isThere(ssh, executable, launcher);
-  if (!isInstalled && !await installFromCache(ssh, executable, launcher)) {
-    progress({ allBytes: executable.bytes.length });
-    await uploadExecutable(ssh, executable, launcher, (sentBytes) => progress({ sentBytes }));
+  const wasInstalled = await isThere(ssh, executable, launcher);
+  if (!wasInstalled && !await installFromCache(ssh, executable, launcher)) {
+    reportProgress({ allBytes: executable.bytes.length });
+    await uploadExecutable(ssh, executable, launcher, (sentBytes) => reportProgress({ sentBytes }));
   }
-  progress({ ready: 1 });
-  if (!isInstalled) await verifyExecutable(ssh, launcher);
+  reportProgress({ ready: 1 });
+  if (!wasInstalled) await verifyExecutable(ssh, launcher);
 }
 
 /** Shows the progress of all hosts on one line. Each call adds to the totals. */
-function hostProgress(hosts: number, terminal: Terminal) {
-  const sum = { ready: 0, sentBytes: 0, allBytes: 0 };
-  return (more: Partial<typeof sum>) => {
-    for (const key of ["ready", "sentBytes", "allBytes"] as const) sum[key] += more[key] ?? 0;
-    const ready = `${sum.ready} of ${hosts} hosts have mpcomm`;
-    const [sent, all] = [sum.sentBytes, sum.allBytes]
+function createProgressReporter(hostCount: number, terminal: Terminal) {
+  const totals = { ready: 0, sentBytes: 0, allBytes: 0 };
+  return (increment: Partial<typeof totals>) => {
+    for (const key of ["ready", "sentBytes", "allBytes"] as const) {
+      totals[key] += increment[key] ?? 0;
+    }
+    const ready = `${totals.ready} of ${hostCount} hosts have mpcomm`;
+    const [sentMb, totalMb] = [totals.sentBytes, totals.allBytes]
       .map((bytes) => (bytes / BYTES_PER_MB).toFixed(1));
     terminal.progress(
-      sum.allBytes === 0 ? `Connecting: ${ready}` : `Copying: ${sent} of ${all} MB; ${ready}`,
+      totals.allBytes === 0
+        ? `Connecting: ${ready}`
+        : `Copying: ${sentMb} of ${totalMb} MB; ${ready}`,
     );
   };
 }

@@ -22,43 +22,43 @@ for name; do knows "$name" >/dev/null 2>&1 || echo "unknown $name"; done`;
  *
  * @throws {HostFailures} if the lookup fails on a host.
  */
-export async function resolveAliases(inventory: Inventory, hosts: LabHosts): Promise<Inventory> {
-  const found = new Map<InventoryHost, string>();
+export async function resolveAliases(inventory: Inventory, labHosts: LabHosts): Promise<Inventory> {
+  const hostNames = new Map<InventoryHost, string>();
   await forEachHost(inventory.hosts, async (host) => {
     const name = withoutUser(host.host);
     if (name !== host.peer.host || /^[\d.]+$|:/.test(name)) return;
-    const hostName = await hosts.lookUpHostName(host);
-    if (hostName !== null && hostName !== name.toLowerCase()) found.set(host, hostName);
+    const hostName = await labHosts.lookUpHostName(host);
+    if (hostName !== null && hostName !== name.toLowerCase()) hostNames.set(host, hostName);
   });
-  // Loopback and shared names are port forwards on this machine or a gateway; other hosts can't use
-  // them.
-  const names = [...found.values()];
-  for (const [host, name] of found) {
-    if (isLoopback(name) || names.indexOf(name) !== names.lastIndexOf(name)) found.delete(host);
+  // A loopback address, or a name that several aliases share, indicates port forwarding on this
+  // machine or a gateway. The other hosts can't use such a name.
+  const names = [...hostNames.values()];
+  for (const [host, name] of hostNames) {
+    if (isLoopback(name) || names.indexOf(name) !== names.lastIndexOf(name)) hostNames.delete(host);
   }
-  if (found.size === 0) return inventory;
-  const aliases = [...found.keys()].map(({ peer }) => peer.host);
-  const unknown = new Set<string>();
+  if (hostNames.size === 0) return inventory;
+  const aliases = [...hostNames.keys()].map(({ peer }) => peer.host);
+  const unresolvedAliases = new Set<string>();
   await forEachHost(inventory.hosts, async (host) => {
-    const others = aliases.filter((alias) => alias !== host.peer.host);
-    const ssh = await hosts.connect(host).catch(() => null); // A later step reports the connection error.
+    const otherAliases = aliases.filter((alias) => alias !== host.peer.host);
+    const ssh = await labHosts.connect(host).catch(() => null); // A later step reports the connection error.
     if (ssh === null) return;
-    const printed = await ssh.run(
-      `set -- ${others.map(shellQuote).join(" ")}\n${PRINT_UNRESOLVED_SCRIPT}`,
+    const output = await ssh.run(
+      `set -- ${otherAliases.map(shellQuote).join(" ")}\n${PRINT_UNRESOLVED_SCRIPT}`,
     );
-    for (const [, name] of printed.matchAll(/^unknown (\S+)$/gm)) unknown.add(name!);
+    for (const [, name] of output.matchAll(/^unknown (\S+)$/gm)) unresolvedAliases.add(name!);
   });
-  const resolved = new Map(inventory.hosts.map((host) => {
-    const name = unknown.has(host.peer.host) ? found.get(host) : undefined;
+  const resolvedHosts = new Map(inventory.hosts.map((host) => {
+    const name = unresolvedAliases.has(host.peer.host) ? hostNames.get(host) : undefined;
     if (name === undefined) return [host, host];
     const [peer, manager] = [host.peer, host.manager].map(({ port }) => ({ host: name, port }));
     return [host, { ...host, peer: peer!, manager: manager! }];
   }));
   return {
     ...inventory,
-    hosts: [...resolved.values()],
-    manager: resolved.get(inventory.manager)!,
-    compare: resolved.get(inventory.compare)!,
-    peers: inventory.peers.map((host) => resolved.get(host)!),
+    hosts: [...resolvedHosts.values()],
+    manager: resolvedHosts.get(inventory.manager)!,
+    compare: resolvedHosts.get(inventory.compare)!,
+    peers: inventory.peers.map((host) => resolvedHosts.get(host)!),
   };
 }

@@ -1,5 +1,6 @@
 /**
- * Keeps a lab's remote processes running across lost connections, and notifies the user of them.
+ * Keeps a lab's remote processes running across lost connections, and reports each loss to the
+ * user.
  */
 
 import type { Millis } from "../../../base/process.ts";
@@ -19,7 +20,7 @@ const ORPHAN_TIMEOUT_MS: Millis = 7_200_000;
 const ORPHAN_TIMEOUT_VARIABLE = "MPCOMM_LAB_SILENCE";
 /**
  * The number of failed attempts to reach the compare host, while other hosts are reachable, before
- * the lab stops trying. That takes one to eight minutes.
+ * the lab stops trying. These attempts take one to eight minutes.
  */
 const MAX_RECONNECT_ATTEMPTS = 30;
 
@@ -31,10 +32,10 @@ export class SupervisedHosts {
   readonly #stop: AbortSignal;
   readonly #maxAttempts: number;
   readonly #hosts = new Map<InventoryHost, SupervisedHost>();
-  readonly #ports = new Map<InventoryHost, number>();
+  readonly #forwardedPorts = new Map<InventoryHost, number>();
 
   /**
-   * @param secret The line of the group's secret, which is passed to the remote processes.
+   * @param secret The group's secret, as a line of a secret file, for the remote processes.
    * @param stop Cancels all attempts to reconnect.
    */
   constructor(
@@ -53,22 +54,24 @@ export class SupervisedHosts {
 
   /** Returns a launcher for the executable `file` on a host. */
   createLauncher(host: InventoryHost, ssh: SshHost, file: string): RemoteLauncher {
-    const abandoned = new AbortController();
-    let attempts = 0;
-    const supervised = new SupervisedHost(ssh, {
+    const abandonController = new AbortController();
+    let failedAttempts = 0;
+    const supervisedHost = new SupervisedHost(ssh, {
       secret: this.#secret,
       orphanTimeoutMs: Number(Deno.env.get(ORPHAN_TIMEOUT_VARIABLE)) || ORPHAN_TIMEOUT_MS,
       connect: async () => {
         try {
           return await this.#labHosts.connect(host);
         } catch (error) {
-          attempts = this.#reachesOther(host) ? attempts + 1 : 0;
+          failedAttempts = this.#isOtherHostConnected(host) ? failedAttempts + 1 : 0;
           // Without the comparison server, there won't be any results.
-          if (attempts === this.#maxAttempts && host.roles.has("compare")) abandoned.abort();
+          if (failedAttempts === this.#maxAttempts && host.roles.has("compare")) {
+            abandonController.abort();
+          }
           throw error;
         }
       },
-      stop: AbortSignal.any([this.#stop, abandoned.signal]),
+      stop: AbortSignal.any([this.#stop, abandonController.signal]),
       onLost: (until) => {
         if (this.#stop.aborted) return;
         this.#terminal.warn(
@@ -77,32 +80,34 @@ export class SupervisedHosts {
         );
       },
       onReconnected: async (reconnected) => {
-        attempts = 0;
+        failedAttempts = 0;
         this.#terminal.notice(`${host.host}: connected again`);
-        const port = this.#ports.get(host);
+        const port = this.#forwardedPorts.get(host);
         if (port === undefined) return;
         await reconnected.ports.forward(port).catch(({ message }) => {
           this.#terminal.warn(`${host.host}: the live page can't be reached: ${message}`);
         });
       },
     });
-    this.#hosts.set(host, supervised);
-    return supervised.createLauncher(file, host.peer.host);
+    this.#hosts.set(host, supervisedHost);
+    return supervisedHost.createLauncher(file, host.peer.host);
   }
 
   /** Returns whether another host is connected, which rules out a local network failure. */
-  #reachesOther(host: InventoryHost): boolean {
-    return this.#hosts.entries().some(([other, { until }]) => other !== host && until === null);
+  #isOtherHostConnected(host: InventoryHost): boolean {
+    return this.#hosts.entries().some(([otherHost, { until }]) =>
+      otherHost !== host && until === null
+    );
   }
 
   /** Records a forwarded port, so that it is forwarded again after a reconnect. */
   rememberForward(host: InventoryHost, port: number): void {
-    this.#ports.set(host, port);
+    this.#forwardedPorts.set(host, port);
   }
 
   /** Stops all remote processes, and warns about unreachable hosts. */
   async close(): Promise<void> {
-    await Promise.all(this.#hosts.values().map((supervised) => supervised.close()));
+    await Promise.all(this.#hosts.values().map((supervisedHost) => supervisedHost.close()));
     for (const [{ host }, { until }] of this.#hosts) {
       if (until === null) continue;
       this.#terminal.warn(

@@ -5,18 +5,20 @@ import { inputError, UsageError } from "../../../cli/exit_codes.ts";
 import { listenError } from "../../../net/tcp_errors.ts";
 import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 
-const HOST = "127.0.0.1";
-const ATTEMPTS = 10;
+const LOOPBACK_HOST = "127.0.0.1";
+const MAX_PORT_ATTEMPTS = 10;
 const CHECK_TIMEOUT_MS = 10_000;
 
 /** Throws if the page can't be served at the `--live-listen` address. */
 export function checkLiveAddress(listen: Address | undefined): void {
   if (listen === undefined) return;
-  if (listen.host !== HOST) {
-    throw new UsageError(`--live-listen: with --inventory, the page can only be served on ${HOST}`);
+  if (listen.host !== LOOPBACK_HOST) {
+    throw new UsageError(
+      `--live-listen: with --inventory, the page can only be served on ${LOOPBACK_HOST}`,
+    );
   }
   try {
-    freePort(listen.port);
+    findFreePort(listen.port);
   } catch (error) {
     throw inputError(listenError(error, listen), "--live-listen");
   }
@@ -30,11 +32,11 @@ export function checkLiveAddress(listen: Address | undefined): void {
  * @throws {Error} with a one-line message, if no such port is free.
  */
 export async function forwardLive(ports: SshPorts, port: number): Promise<Address> {
-  for (let attempt = 1; attempt <= (port === 0 ? ATTEMPTS : 1); attempt++) {
-    const free = port === 0 ? freePort(port) : port;
-    if (await ports.isTaken(free)) continue;
-    await ports.forward(free);
-    return { host: HOST, port: free };
+  for (let attempt = 1; attempt <= (port === 0 ? MAX_PORT_ATTEMPTS : 1); attempt++) {
+    const localPort = port === 0 ? findFreePort(port) : port;
+    if (await ports.isTaken(localPort)) continue;
+    await ports.forward(localPort);
+    return { host: LOOPBACK_HOST, port: localPort };
   }
   throw new Error(port === 0 ? "no port is free on both machines" : `port ${port} is in use there`);
 }
@@ -47,7 +49,7 @@ export async function forwardLive(ports: SshPorts, port: number): Promise<Addres
 export async function checkForward(port: number): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    using connection = await Deno.connect({ hostname: HOST, port });
+    using connection = await Deno.connect({ hostname: LOOPBACK_HOST, port });
     timer = setTimeout(() => connection.close(), CHECK_TIMEOUT_MS);
     await connection.write(new TextEncoder().encode("HEAD / HTTP/1.0\r\n\r\n"));
     if (await connection.read(new Uint8Array(1)) !== null) return;
@@ -62,9 +64,9 @@ export async function checkForward(port: number): Promise<void> {
 }
 
 /** Returns the port if it is free, or any free port for 0. Otherwise throws Deno's error. */
-function freePort(port: number): number {
-  const listener = Deno.listen({ hostname: HOST, port });
-  const { port: free } = listener.addr;
+function findFreePort(port: number): number {
+  const listener = Deno.listen({ hostname: LOOPBACK_HOST, port });
+  const { port: localPort } = listener.addr;
   listener.close();
-  return free;
+  return localPort;
 }

@@ -29,15 +29,15 @@ export interface RequestedFiles {
 export class ReceivedFiles implements Disposable {
   readonly #requested: RequestedFiles;
   /** The draft folders of incomplete runs, by order. */
-  readonly #drafts = new Map<string, string>();
+  readonly #draftFolders = new Map<string, string>();
   /** The orders whose runs failed to be written. */
-  readonly #failed = new Set<string>();
+  readonly #failedOrders = new Set<string>();
   readonly #onReport: (path: string) => void;
   #file: Deno.FsFile | null = null;
   /** The chunks of the report being received, if any. */
-  #report: Uint8Array<ArrayBuffer>[] | null = null;
+  #reportChunks: Uint8Array<ArrayBuffer>[] | null = null;
   /** The current file's folder and name, as sent. */
-  #current: readonly [order: string, name: string] | null = null;
+  #currentFile: readonly [order: string, name: string] | null = null;
   #failure: string | null = null;
 
   /** `onReport` is called when the report has been written. */
@@ -51,32 +51,34 @@ export class ReceivedFiles implements Disposable {
     return this.#failure;
   }
 
-  /** Starts receiving a file. */
   async begin(name: string): Promise<void> {
-    this.#abandon();
+    this.#closeCurrent();
     if (name === REPORT_NAME && this.#requested.report !== undefined) {
-      this.#report = [];
+      this.#reportChunks = [];
       return;
     }
     const { out, order: orders } = this.#requested;
-    const [order = "", file = "", ...more] = name.split("/");
-    if (out === undefined || !orders.includes(order) || !isWrittenFile(file) || more.length > 0) {
+    const [order = "", file = "", ...extraSegments] = name.split("/");
+    if (
+      out === undefined || !orders.includes(order) || !isWrittenFile(file) ||
+      extraSegments.length > 0
+    ) {
       this.#failure ??= `the comparison server sent ${quote(name)}, which wasn't requested`;
       return;
     }
-    if (this.#failed.has(order)) return;
-    this.#current = [order, file];
+    if (this.#failedOrders.has(order)) return;
+    this.#currentFile = [order, file];
     try {
-      const draft = this.#drafts.get(order) ?? await beginRun(out, order);
-      this.#drafts.set(order, draft);
-      this.#file = await Deno.create(`${draft}/${file}`);
+      const draftFolder = this.#draftFolders.get(order) ?? await beginRun(out, order);
+      this.#draftFolders.set(order, draftFolder);
+      this.#file = await Deno.create(`${draftFolder}/${file}`);
     } catch (error) {
       this.#fail(error);
     }
   }
 
   append(bytes: Uint8Array): void {
-    this.#report?.push(bytes.slice());
+    this.#reportChunks?.push(bytes.slice());
     if (this.#file === null) return;
     try {
       writeFully(this.#file, bytes);
@@ -86,14 +88,14 @@ export class ReceivedFiles implements Disposable {
   }
 
   async end(): Promise<void> {
-    const report = this.#report;
+    const report = this.#reportChunks;
     const file = this.#file;
-    const current = this.#current;
-    this.#abandon();
+    const currentFile = this.#currentFile;
+    this.#closeCurrent();
     if (report !== null) await this.#writeReport(this.#requested.report!, report);
-    if (file === null || current?.[1] !== FACTS_FILE) return;
-    const [order] = current;
-    this.#drafts.delete(order);
+    if (file === null || currentFile?.[1] !== FACTS_FILE) return;
+    const [order] = currentFile;
+    this.#draftFolders.delete(order);
     try {
       await finishRun(this.#requested.out!, order);
     } catch (error) {
@@ -103,12 +105,12 @@ export class ReceivedFiles implements Disposable {
 
   /** Removes incomplete runs. */
   [Symbol.dispose](): void {
-    this.#abandon();
-    for (const draft of this.#drafts.values()) {
+    this.#closeCurrent();
+    for (const draftFolder of this.#draftFolders.values()) {
       try {
-        Deno.removeSync(draft, { recursive: true });
+        Deno.removeSync(draftFolder, { recursive: true });
       } catch {
-        // The next run removes it.
+        // The next run removes the leftover draft.
       }
     }
   }
@@ -123,18 +125,18 @@ export class ReceivedFiles implements Disposable {
     }
   }
 
-  #abandon(): void {
-    this.#report = null;
+  #closeCurrent(): void {
+    this.#reportChunks = null;
     this.#file?.close();
     this.#file = null;
-    this.#current = null;
+    this.#currentFile = null;
   }
 
   /** Abandons the current file's run, so that an incomplete run doesn't replace a complete one. */
   #fail(error: unknown): void {
-    const [order, name] = this.#current!;
+    const [order, name] = this.#currentFile!;
     this.#failure ??= `Cannot write ${this.#requested.out}/${order}/${name}: ${fileReason(error)}`;
-    this.#failed.add(order);
-    this.#abandon();
+    this.#failedOrders.add(order);
+    this.#closeCurrent();
   }
 }

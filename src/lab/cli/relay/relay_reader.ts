@@ -45,7 +45,7 @@ export async function readRelay(
 
 class RelayReader {
   readonly #targets: RelayTargets;
-  readonly #texts = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
+  readonly #sanitizers = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
 
   constructor(targets: RelayTargets) {
     this.#targets = targets;
@@ -55,7 +55,7 @@ class RelayReader {
     switch (kind) {
       case "stdout":
       case "stderr":
-        return await this.#targets.terminal.relay(kind, this.#texts[kind].push(bytes));
+        return await this.#targets.terminal.relay(kind, this.#sanitizers[kind].push(bytes));
       case "data":
         return this.#targets.files.append(bytes);
       case "message":

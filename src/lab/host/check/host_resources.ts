@@ -16,8 +16,8 @@ const BYTES_PER_KB = 1024;
  */
 export async function freeBytes(ssh: SshHost, folder: string): Promise<number | null> {
   // -P prints one line per file system, however long its name.
-  const printed = await ssh.run(`df -Pk ${shellQuote(folder)} | awk 'END { print "free", $4 }'`);
-  const [, kilobytes] = /^free (\d+)$/m.exec(printed) ?? [];
+  const output = await ssh.run(`df -Pk ${shellQuote(folder)} | awk 'END { print "free", $4 }'`);
+  const [, kilobytes] = /^free (\d+)$/m.exec(output) ?? [];
   return kilobytes === undefined ? null : Number(kilobytes) * BYTES_PER_KB;
 }
 
@@ -38,12 +38,12 @@ export async function trySessions(ssh: SshHost, count: number): Promise<void> {
     await closeInput(session);
     await session.status;
   }));
-  const failure = errors.find((each) => each !== null);
+  const failure = errors.find((error) => error !== null);
   if (failure !== undefined) throw new Error(failure);
 }
 
 /** Matches the start of the command line of an mpcomm process. */
-const OWN_COMMAND_PREFIX = /^.*\/mpcomm\.js /;
+const MPCOMM_COMMAND_PATTERN = /^.*\/mpcomm\.js /;
 const MAX_COMMAND_LENGTH = 60;
 
 /**
@@ -54,23 +54,23 @@ export async function findPortOwner(
   ssh: SshHost,
   { transport, port }: Pick<ProbePort, "transport" | "port">,
 ): Promise<string | null> {
-  const listening = transport === "tcp" ? "-sTCP:LISTEN" : "";
-  const printed = await ssh.run(`PATH=$PATH:/usr/sbin:/sbin
+  const listenFilter = transport === "tcp" ? "-sTCP:LISTEN" : "";
+  const output = await ssh.run(`PATH=$PATH:/usr/sbin:/sbin
 pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\).*/\\1/p'
-  lsof -nP -t -i${transport}:${port} ${listening}; } 2>/dev/null | head -n 1)
+  lsof -nP -t -i${transport}:${port} ${listenFilter}; } 2>/dev/null | head -n 1)
 [ -z "$pid" ] || echo "owner $pid $(ps -ww -o args= -p "$pid")"
 [ -z "$pid" ] || echo "folder $(readlink "/proc/$pid/cwd")"`);
-  const [, folder = ""] = /^folder (\S+)$/m.exec(printed) ?? [];
+  const [, folder = ""] = /^folder (\S+)$/m.exec(output) ?? [];
   if (SUPERVISOR_FOLDER.test(folder)) {
     return "another lab: wait for it, or if nobody needs it any more, end it with " +
       `'rm -r ${folder}' on that host`;
   }
-  const [, pid, command] = /^owner (\d+) (.*)$/m.exec(printed) ?? [];
+  const [, pid, command] = /^owner (\d+) (.*)$/m.exec(output) ?? [];
   if (pid === undefined || command === undefined) return null;
   if (command.includes(`/${FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
-  const short = command.replace(OWN_COMMAND_PREFIX, "mpcomm ");
-  const cut = short.length > MAX_COMMAND_LENGTH
-    ? `${short.slice(0, MAX_COMMAND_LENGTH - 1)}…`
-    : short;
-  return `process ${pid}, ${cut}`;
+  const shortCommand = command.replace(MPCOMM_COMMAND_PATTERN, "mpcomm ");
+  const truncatedCommand = shortCommand.length > MAX_COMMAND_LENGTH
+    ? `${shortCommand.slice(0, MAX_COMMAND_LENGTH - 1)}…`
+    : shortCommand;
+  return `process ${pid}, ${truncatedCommand}`;
 }

@@ -24,7 +24,7 @@ import {
  * The check stops after this many rounds without a new result. That takes 3.5 s, or longer on busy
  * hosts, and so covers TCP's SYN retransmissions after 1 s and 3 s.
  */
-const QUIET_ROUNDS = 7;
+const MAX_QUIET_ROUNDS = 7;
 /** The timeout for output from a probe. */
 const OUTPUT_TIMEOUT_MS: Millis = 30_000;
 /** The timeout for a probe to exit. */
@@ -52,9 +52,8 @@ export interface HostProbeResult {
 }
 
 export interface NetworkProbeResult {
-  /** In the same order as the probed hosts. */
+  /** In the same order as the `hosts` argument. */
   readonly hosts: readonly HostProbeResult[];
-  /** The outcome of each path. */
   readonly paths: PathResults["all"];
 }
 
@@ -67,46 +66,46 @@ export async function probeNetwork(
   hosts: readonly ProbedHost[],
   paths: readonly Path[],
   signal: AbortSignal,
-  onProgress: (done: number, all: number) => void = () => {},
+  onProgress: (done: number, total: number) => void = () => {},
 ): Promise<NetworkProbeResult> {
   const check = crypto.randomUUID().replaceAll("-", "");
   const sends = paths.some(({ transport }) => transport === "udp");
   const probes = hosts.map(({ launcher, listen, secret }, self) =>
     new HostProbe(launcher, { check, self, listen, secret, sends })
   );
-  const stop = () => probes.forEach((probe) => probe.kill());
-  signal.addEventListener("abort", stop);
+  const killProbes = () => probes.forEach((probe) => probe.kill());
+  signal.addEventListener("abort", killProbes);
   try {
     await Promise.all(probes.map((probe) => probe.ready));
-    const tried = paths.filter(({ from, to, transport, address }) =>
+    const testablePaths = paths.filter(({ from, to, transport, address }) =>
       probes[from]!.isRunning && probes[to]!.canAnswer(transport, address.port)
     );
-    const results = new PathResults(tried);
-    const targets = targetsByHost(tried, probes);
-    let updated = Promise.withResolvers<boolean>();
+    const results = new PathResults(testablePaths);
+    const targets = targetsByHost(testablePaths, probes);
+    let nextUpdate = Promise.withResolvers<boolean>();
     for (const [self, probe] of probes.entries()) {
       if (!probe.isRunning) continue;
       probe.start({ targets: targets.get(self) ?? [] }, (update) => {
-        if (results.apply(self, update)) probes.forEach((each) => each.quietRounds = 0);
-        updated.resolve(true);
+        if (results.apply(self, update)) probes.forEach((entry) => entry.quietRounds = 0);
+        nextUpdate.resolve(true);
       });
     }
     while (!results.isComplete && !probes.every((probe) => probe.isQuiet)) {
-      onProgress(results.settled, tried.length);
-      const waiting = new AbortController();
-      const silence = pause(OUTPUT_TIMEOUT_MS, waiting.signal).then(() => false);
-      const hasUpdate = await Promise.race([updated.promise, silence]);
-      waiting.abort();
+      onProgress(results.settled, testablePaths.length);
+      const timeoutController = new AbortController();
+      const outputTimeout = pause(OUTPUT_TIMEOUT_MS, timeoutController.signal).then(() => false);
+      const hasUpdate = await Promise.race([nextUpdate.promise, outputTimeout]);
+      timeoutController.abort();
       if (!hasUpdate || signal.aborted) break;
-      updated = Promise.withResolvers();
+      nextUpdate = Promise.withResolvers();
     }
     await Promise.all(probes.map((probe) => probe.end()));
-    const known = results.all.filter(([{ from, to }]) =>
+    const outcomes = results.all.filter(([{ from, to }]) =>
       probes[from]!.isRunning && probes[to]!.isRunning
     );
-    return { hosts: probes.map(({ result }) => result), paths: known };
+    return { hosts: probes.map(({ result }) => result), paths: outcomes };
   } finally {
-    signal.removeEventListener("abort", stop);
+    signal.removeEventListener("abort", killProbes);
   }
 }
 
@@ -118,8 +117,8 @@ function targetsByHost(
   const targets = new Map<number, ProbeTarget[]>();
   for (const [path, { from, to, transport, address }] of paths.entries()) {
     const isServed = probes[to]!.isPortTaken(transport, address.port);
-    const all = targets.getOrInsertComputed(from, () => []);
-    all.push({ path, transport, ...address, to, isServed });
+    const hostTargets = targets.getOrInsertComputed(from, () => []);
+    hostTargets.push({ path, transport, ...address, to, isServed });
   }
   return targets;
 }
@@ -128,14 +127,14 @@ function targetsByHost(
 class HostProbe {
   readonly #child: LabChild;
   readonly #launcher: Launcher;
-  #ready: ProbeReady = { taken: [] };
+  #readyMessage: ProbeReady = { taken: [] };
   #error: string | null = null;
   #startedAt = 0;
-  #clockMs: Millis = 0;
+  #clockOffsetMs: Millis = 0;
   #clockErrorMs: Millis = Infinity;
   #onUpdate: (update: PathUpdate) => void = () => {};
   #rounds = 0;
-  #isEnding = false;
+  #isStopping = false;
   /** The number of rounds that the probe has sent since the last new result. */
   quietRounds = 0;
   /** Resolves when the probe is listening or has failed. */
@@ -152,31 +151,33 @@ class HostProbe {
   }
 
   get result(): HostProbeResult {
-    const { taken, sameAs } = this.#ready;
+    const { taken, sameAs } = this.#readyMessage;
     return {
       taken,
       sameAs,
       error: this.#error,
-      clockMs: this.#clockMs,
+      clockMs: this.#clockOffsetMs,
       clockErrorMs: this.#clockErrorMs,
     };
   }
 
   /** Whether no more results are expected from the probe. */
   get isQuiet(): boolean {
-    return !this.isRunning || this.quietRounds >= QUIET_ROUNDS;
+    return !this.isRunning || this.quietRounds >= MAX_QUIET_ROUNDS;
   }
 
   /** Returns whether another program holds the port. */
   isPortTaken(transport: string, port: number): boolean {
-    return this.#ready.taken.some((each) => each.transport === transport && each.port === port);
+    return this.#readyMessage.taken.some((entry) =>
+      entry.transport === transport && entry.port === port
+    );
   }
 
   /** Returns whether anything on the host would answer a probe at this port. */
   canAnswer(transport: string, port: number): boolean {
     if (!this.isRunning) return false;
-    return !this.#ready.taken.some((each) =>
-      each.transport === transport && each.port === port && transport === "udp" && !each.answers
+    return !this.#readyMessage.taken.some((entry) =>
+      entry.transport === transport && entry.port === port && transport === "udp" && !entry.answers
     );
   }
 
@@ -188,7 +189,7 @@ class HostProbe {
 
   /** Stops the probe, and resolves when it has released its ports. */
   async end(): Promise<void> {
-    this.#isEnding = true;
+    this.#isStopping = true;
     this.#launcher.terminate(this.#child);
     await waitOrKill(this.#child, EXIT_TIMEOUT_MS);
   }
@@ -203,18 +204,18 @@ class HostProbe {
     void readLines(ReadableStream.from(skipPreamble(this.#child.stdout)), (line) => {
       const message = JSON.parse(line);
       if ("taken" in message) {
-        this.#ready = message as ProbeReady;
+        this.#readyMessage = message as ProbeReady;
         ready.resolve(true);
       } else if ("clock" in message) this.#measureClockOffset(message as ProbeStarted);
       else this.#handleUpdate(message);
     }).catch(() => {}).then(() => {
       ready.resolve(false);
-      if (!this.#isEnding) this.#error = "it has exited";
+      if (!this.#isStopping) this.#error = "it has exited";
       this.#onUpdate({});
     });
-    let end = "it exited immediately";
+    let stop = "it exited immediately";
     const timer = setTimeout(() => {
-      end = `it hasn't answered for ${OUTPUT_TIMEOUT_MS / 1000} s`;
+      stop = `it hasn't answered for ${OUTPUT_TIMEOUT_MS / 1000} s`;
       ready.resolve(false);
     }, OUTPUT_TIMEOUT_MS);
     await this.#send(plan);
@@ -229,7 +230,7 @@ class HostProbe {
       : code === 0
       ? null
       : lastLine(output);
-    this.#error = await this.#launcher.failure(code, output) ?? reason ?? end;
+    this.#error = await this.#launcher.failure(code, output) ?? reason ?? stop;
   }
 
   #handleUpdate(update: PathUpdate): void {
@@ -242,7 +243,7 @@ class HostProbe {
   #measureClockOffset({ clock }: ProbeStarted): void {
     const now = Date.now();
     this.#clockErrorMs = (now - this.#startedAt) / 2;
-    this.#clockMs = clock - (now + this.#startedAt) / 2;
+    this.#clockOffsetMs = clock - (now + this.#startedAt) / 2;
   }
 
   async #send(message: ProbePlan | ProbeCommand): Promise<void> {

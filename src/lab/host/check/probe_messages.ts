@@ -1,4 +1,7 @@
-/** The messages between the lab and its probes: JSON lines on the probe's stdin and stdout. */
+/**
+ * The messages between the lab and its probes: JSON lines on the probe's stdin and stdout. The
+ * field names are part of the format.
+ */
 
 import type { Address } from "../../../base/address.ts";
 import type { PathUpdate, Transport } from "../../protocol/messages.ts";
@@ -14,7 +17,7 @@ export interface ProbePlan {
   /** The index of the probe's host. */
   readonly self: number;
   readonly listen: readonly ProbePort[];
-  /** The secret line that deployed processes require of datagrams; null if they have no secret. */
+  /** The secret with which deployed processes authenticate datagrams; null if they have none. */
   readonly secret: string | null;
   /** Whether the probe may send datagrams; false while a run is in progress. */
   readonly sends: boolean;

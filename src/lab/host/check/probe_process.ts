@@ -23,18 +23,18 @@ import type {
 } from "./probe_messages.ts";
 
 /** The interval for resending datagrams, since some may be lost. */
-const ROUND_MS: Millis = 500;
+const ROUND_INTERVAL_MS: Millis = 500;
 /** The timeout for a process on this host to answer a probe. */
 const ANSWER_TIMEOUT_MS: Millis = 300;
 /**
- * A server that sends no greeting within this time counts as another program. A late greeting from
- * a busy host corrects that.
+ * A server that sends no greeting within this time is reported as an unrelated program. If the
+ * greeting arrives later, from a busy host, the outcome is corrected.
  */
 const GREETING_TIMEOUT_MS: Millis = 3000;
 /** Results within this interval are reported in one batch. */
-const BATCH_MS: Millis = 5;
-/** The path index for probes to this host itself. */
-const LOCAL_PATH = 999_999_999;
+const REPORT_BATCH_MS: Millis = 5;
+/** The path index of datagrams that the probe sends to its own host. */
+const LOCAL_PATH_INDEX = 999_999_999;
 /** The probe releases its ports after this time, in case the lab has been suspended. */
 const MAX_LIFETIME_MS: Millis = 120_000;
 
@@ -45,7 +45,7 @@ export async function runProbe(
 ): Promise<void> {
   const stop = new AbortController();
   let probe: ProbeProcess | undefined;
-  const work = readLines(input, (line) => {
+  const inputEnded = readLines(input, (line) => {
     const message = JSON.parse(line);
     if (probe === undefined) {
       probe = new ProbeProcess(message, print, stop.signal);
@@ -54,7 +54,7 @@ export async function runProbe(
       probe.start(message);
     }
   });
-  await Promise.race([work, pause(MAX_LIFETIME_MS, stop.signal)]);
+  await Promise.race([inputEnded, pause(MAX_LIFETIME_MS, stop.signal)]);
   stop.abort();
   probe?.close();
 }
@@ -71,9 +71,9 @@ class ProbeProcess {
    * needs both directions, and probes test each direction separately.
    */
   #seal: DatagramSeal<Deno.NetAddr> | null = null;
-  readonly #served = new Map<string, number>();
-  #ends: [path: number, outcome: Outcome][] = [];
-  #arrived: [path: number, isLarge: boolean][] = [];
+  readonly #servedPathsByAddress = new Map<string, number>();
+  #pendingOutcomes: [path: number, outcome: Outcome][] = [];
+  #pendingArrivals: [path: number, isLarge: boolean][] = [];
   #rounds = 0;
   #isReportScheduled = false;
   /** Called when a process on this host answers. */
@@ -89,21 +89,21 @@ class ProbeProcess {
   async open(): Promise<void> {
     const taken: ProbeReady["taken"][number][] = [];
     let sameAs: number | undefined;
-    const udp = this.#plan.listen.find(({ transport }) => transport === "udp");
-    const isFree = this.#openSocket(udp);
+    const udpPort = this.#plan.listen.find(({ transport }) => transport === "udp");
+    const isFree = this.#openSocket(udpPort);
     await this.#openSeal();
     void this.#receiveAll();
-    if (udp !== undefined && !isFree) {
-      const answers = this.#plan.sends && await this.#isAnswered(udp);
-      taken.push({ ...udp, answers });
-      if (!answers) sameAs = await this.#findLocalProbe(udp);
+    if (udpPort !== undefined && !isFree) {
+      const answers = this.#plan.sends && await this.#answersProbes(udpPort);
+      taken.push({ ...udpPort, answers });
+      if (!answers) sameAs = await this.#findLocalProbe(udpPort);
     }
     for (const port of this.#plan.listen) {
       if (port.transport === "udp") continue;
       try {
         const listener = Deno.listen({ hostname: port.host, port: port.port });
         this.#listeners.push(listener);
-        void this.#greetAll(listener);
+        void this.#acceptAndGreet(listener);
       } catch {
         taken.push({ ...port, answers: false });
       }
@@ -116,21 +116,23 @@ class ProbeProcess {
     this.#print(JSON.stringify({ clock: Date.now() } satisfies ProbeStarted));
     const { self } = this.#plan;
     // Each host starts with a different target, to spread the load.
-    const later = targets.filter(({ to }) => to > self);
-    const rotated = [...later, ...targets.filter(({ to }) => to <= self)];
-    for (const target of rotated) if (target.transport === "tcp") void this.#connect(target);
-    void this.#sendAll(rotated.filter(({ transport }) => transport === "udp"));
+    const laterTargets = targets.filter(({ to }) => to > self);
+    const rotatedTargets = [...laterTargets, ...targets.filter(({ to }) => to <= self)];
+    for (const target of rotatedTargets) if (target.transport === "tcp") void this.#connect(target);
+    void this.#sendAll(rotatedTargets.filter(({ transport }) => transport === "udp"));
   }
 
   close(): void {
-    for (const each of [...this.#connections, ...this.#listeners, this.#socket]) each?.close();
+    for (const resource of [...this.#connections, ...this.#listeners, this.#socket]) {
+      resource?.close();
+    }
   }
 
   /** Binds the UDP port and returns true, or falls back to any free port and returns false. */
-  #openSocket(udp: ProbePort | undefined): boolean {
-    const hostname = udp?.host ?? "0.0.0.0";
+  #openSocket(udpPort: ProbePort | undefined): boolean {
+    const hostname = udpPort?.host ?? "0.0.0.0";
     try {
-      this.#socket = Deno.listenDatagram({ transport: "udp", hostname, port: udp?.port ?? 0 });
+      this.#socket = Deno.listenDatagram({ transport: "udp", hostname, port: udpPort?.port ?? 0 });
       return true;
     } catch {
       this.#socket = Deno.listenDatagram({ transport: "udp", hostname, port: 0 });
@@ -144,7 +146,7 @@ class ProbeProcess {
     const { sealFromLine } = await import("../../../net/secret_file.ts");
     this.#seal = sealFromLine(secret).datagrams((datagram, to) => {
       this.#socket.send(datagram, to).catch((error) => {
-        const path = this.#served.get(addressKey(to));
+        const path = this.#servedPathsByAddress.get(addressKey(to));
         if (path !== undefined) this.#recordOutcome(path, classifyError(error));
       });
     });
@@ -166,9 +168,9 @@ class ProbeProcess {
     const signal = AbortSignal.any([this.#stop, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
     try {
       using connection = await Deno.connect({ hostname: loopbackFor(host), port, signal });
-      const late = pause(ANSWER_TIMEOUT_MS, signal).then(() => "");
-      const line = await Promise.race([firstLine(connection), late]);
-      const greeting = this.#greeting("");
+      const timeout = pause(ANSWER_TIMEOUT_MS, signal).then(() => "");
+      const line = await Promise.race([readFirstLine(connection), timeout]);
+      const greeting = this.#formatGreeting("");
       return line.startsWith(greeting) ? Number(line.slice(greeting.length)) : undefined;
     } catch {
       return undefined;
@@ -176,26 +178,28 @@ class ProbeProcess {
   }
 
   /** Returns whether a group process holds this local port and answers probes. */
-  async #isAnswered({ host, port }: ProbePort): Promise<boolean> {
+  async #answersProbes({ host, port }: ProbePort): Promise<boolean> {
     const hostname = loopbackFor(host);
     const answered = Promise.withResolvers<boolean>();
     this.#onAnswer = () => answered.resolve(true);
     void pause(ANSWER_TIMEOUT_MS, this.#stop).then(() => answered.resolve(false));
-    await this.#sendToProcess(LOCAL_PATH, 0, { transport: "udp", hostname, port }).catch(() => {});
+    await this.#sendToProcess(LOCAL_PATH_INDEX, 0, { transport: "udp", hostname, port }).catch(
+      () => {},
+    );
     const answers = await answered.promise;
     this.#onAnswer = () => {};
     return answers;
   }
 
-  async #greetAll(listener: Deno.TcpListener): Promise<void> {
-    const greeting = new TextEncoder().encode(`${this.#greeting(this.#plan.self)}\n`);
+  async #acceptAndGreet(listener: Deno.TcpListener): Promise<void> {
+    const greeting = new TextEncoder().encode(`${this.#formatGreeting(this.#plan.self)}\n`);
     for await (const connection of listener) {
       this.#connections.add(connection);
       void connection.write(greeting).catch(() => {}); // The client has already disconnected.
     }
   }
 
-  #greeting(host: number | ""): string {
+  #formatGreeting(host: number | ""): string {
     return `mpcomm probe ${this.#plan.check} ${host}`;
   }
 
@@ -210,9 +214,9 @@ class ProbeProcess {
     this.#connections.add(connection);
     if (isServed) return this.#recordOutcome(path, "reached");
     const timer = setTimeout(() => this.#recordOutcome(path, "elsewhere"), GREETING_TIMEOUT_MS);
-    const line = await firstLine(connection).catch(() => "");
+    const line = await readFirstLine(connection).catch(() => "");
     clearTimeout(timer);
-    this.#recordOutcome(path, line === this.#greeting(to) ? "reached" : "elsewhere");
+    this.#recordOutcome(path, line === this.#formatGreeting(to) ? "reached" : "elsewhere");
   }
 
   /**
@@ -221,19 +225,19 @@ class ProbeProcess {
    */
   async #sendAll(targets: readonly ProbeTarget[]): Promise<void> {
     const family = isIPv6((this.#socket.addr as Deno.NetAddr).hostname) ? 6 : 4;
-    const known = new Map<ProbeTarget, Deno.NetAddr>();
+    const addresses = new Map<ProbeTarget, Deno.NetAddr>();
     await Promise.all(targets.map(async (target) => {
       try {
         const hostname = await resolveHost(target.host, { family });
         const address = { transport: "udp", hostname, port: target.port } as const;
-        known.set(target, address);
-        if (target.isServed) this.#served.set(addressKey(address), target.path);
+        addresses.set(target, address);
+        if (target.isServed) this.#servedPathsByAddress.set(addressKey(address), target.path);
       } catch {
         this.#recordOutcome(target.path, "unknown");
       }
     }));
     for (let i = 0; !this.#stop.aborted; i++) {
-      for (const [{ path, isServed }, address] of known) {
+      for (const [{ path, isServed }, address] of addresses) {
         for (const bytes of i === 0 ? [PATH_DATAGRAM_BYTES] : [PATH_DATAGRAM_BYTES, 0]) {
           try {
             if (isServed) await this.#sendToProcess(path, bytes, address);
@@ -244,7 +248,7 @@ class ProbeProcess {
           }
         }
       }
-      await pause(ROUND_MS, this.#stop);
+      await pause(ROUND_INTERVAL_MS, this.#stop);
       this.#rounds = i + 1;
       this.#scheduleReport();
     }
@@ -266,10 +270,10 @@ class ProbeProcess {
       const probe = decodeProbe(bytes);
       if (probe?.check !== this.#plan.check) continue;
       const isLarge = datagram.length === PATH_DATAGRAM_BYTES;
-      if (probe.path === LOCAL_PATH) this.#onAnswer();
+      if (probe.path === LOCAL_PATH_INDEX) this.#onAnswer();
       else if (probe.isAnswer) this.#recordOutcome(probe.path, isLarge ? "reached" : "small");
       else {
-        this.#arrived.push([probe.path, isLarge]);
+        this.#pendingArrivals.push([probe.path, isLarge]);
         this.#scheduleReport();
       }
     }
@@ -277,7 +281,7 @@ class ProbeProcess {
 
   #recordOutcome(path: number, outcome: Outcome): void {
     if (this.#stop.aborted) return;
-    this.#ends.push([path, outcome]);
+    this.#pendingOutcomes.push([path, outcome]);
     this.#scheduleReport();
   }
 
@@ -287,14 +291,14 @@ class ProbeProcess {
     setTimeout(() => {
       this.#isReportScheduled = false;
       const update: ProbeUpdate = {
-        ends: this.#ends,
-        arrived: this.#arrived,
+        ends: this.#pendingOutcomes,
+        arrived: this.#pendingArrivals,
         rounds: this.#rounds,
       };
-      this.#ends = [];
-      this.#arrived = [];
+      this.#pendingOutcomes = [];
+      this.#pendingArrivals = [];
       if (!this.#stop.aborted) this.#print(JSON.stringify(update));
-    }, BATCH_MS);
+    }, REPORT_BATCH_MS);
   }
 }
 
@@ -311,7 +315,7 @@ function loopbackFor(host: string): string {
  * Reads the first line from a connection, truncated to a length that fits any greeting: another
  * program may send indefinitely.
  */
-async function firstLine(connection: Deno.TcpConn): Promise<string> {
+async function readFirstLine(connection: Deno.TcpConn): Promise<string> {
   const buffer = new Uint8Array(256);
   let text = "";
   while (!text.includes("\n") && text.length < buffer.length) {

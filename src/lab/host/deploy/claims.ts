@@ -15,14 +15,13 @@ export interface Claim {
    * edited file and a copy both count as the same inventory.
    */
   readonly keys: readonly [contents: string, place: string];
-  /** A human-readable description of the owner. */
   readonly who: string;
   /** The address of the inventory's manager. */
   readonly manager: string;
 }
 
-const KEY_DIGITS = 16;
-const UNKNOWN = "another inventory";
+const KEY_HEX_DIGITS = 16;
+const UNKNOWN_OWNER = "another inventory";
 
 /**
  * Creates the claim of an inventory.
@@ -44,7 +43,7 @@ export async function createClaim(file: string, contents: string, manager: strin
 async function hashKey(...parts: readonly string[]): Promise<string> {
   const bytes = new TextEncoder().encode(parts.join("\n"));
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
-  return digest.toHex().slice(0, KEY_DIGITS);
+  return digest.toHex().slice(0, KEY_HEX_DIGITS);
 }
 
 /**
@@ -59,11 +58,15 @@ export function claimFunctions(
   managerPort: number | null,
   isForced: boolean,
 ): string {
-  // Versions before claims are identified by the options that they left in the start script.
-  const old = [`port ${managerPort}`, `manager ${manager}`].map((used) => `${UNKNOWN} (${used})`);
-  const own = [...keys, ...old].map(shellQuote);
-  // Keep the folder's name off the command line of a script.
-  const mine = shellQuote(`${keys.join(" ")} ${who}`).replaceAll("mpcomm-", "mpcomm''-");
+  // Older versions wrote no claims. Their processes are identified by the options in their start
+  // scripts.
+  const legacyOwners = [`port ${managerPort}`, `manager ${manager}`].map((resource) =>
+    `${UNKNOWN_OWNER} (${resource})`
+  );
+  const ownPatterns = [...keys, ...legacyOwners].map(shellQuote);
+  // Split the string "mpcomm-", so that the deployment folder's name doesn't appear on the script's
+  // command line, where `processes` would match it.
+  const claimLine = shellQuote(`${keys.join(" ")} ${who}`).replaceAll("mpcomm-", "mpcomm''-");
   return `
 # Prints the claims on the process of role $1.
 claims() {
@@ -71,8 +74,8 @@ claims() {
     while read -r line; do printf '%s\\n' "$line"; done <"run/$1.claims"
   elif [ -f "run/$1.sh" ]; then
     tr -d "'" <"run/$1.sh" | sed -n '
-      s/.*mpcomm"* manager .*:\\([0-9]*\\) .*/- - ${UNKNOWN} (port \\1)/p
-      s/.*mpcomm"* .* --manager \\([^ ]*\\) .*/- - ${UNKNOWN} (manager \\1)/p'
+      s/.*mpcomm"* manager .*:\\([0-9]*\\) .*/- - ${UNKNOWN_OWNER} (port \\1)/p
+      s/.*mpcomm"* .* --manager \\([^ ]*\\) .*/- - ${UNKNOWN_OWNER} (manager \\1)/p'
   fi
 }
 # Sets $ours if the inventory claims the process of role $1, and $who to who else does.
@@ -82,7 +85,7 @@ read_claims() {
   while read -r contents place text; do
     case "$contents $place $text" in
       '  ') ;;
-      ${isForced ? "*" : own.map((text) => `*${text}*`).join(" | ")}) ours=1 ;;
+      ${isForced ? "*" : ownPatterns.map((text) => `*${text}*`).join(" | ")}) ours=1 ;;
       *) who="$who\${who:+ and }$text since $since" ;;
     esac
   done <<END
@@ -92,13 +95,13 @@ END
 # Withdraws the inventory's claim.
 unclaim() {
   claims "$1" | grep -v -F ${
-    isForced ? "-e ''" : own.map((text) => `-e ${text}`).join(" ")
+    isForced ? "-e ''" : ownPatterns.map((text) => `-e ${text}`).join(" ")
   } >run/claims.new
   mv run/claims.new "run/$1.claims"
 }
 claim() {
   unclaim "$1"
-  printf '%s\\n' ${mine} | cat >>"run/$1.claims" || exit 1
+  printf '%s\\n' ${claimLine} | cat >>"run/$1.claims" || exit 1
 }
 `;
 }

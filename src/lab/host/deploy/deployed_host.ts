@@ -39,17 +39,16 @@ export interface DeployedHostOptions {
   readonly address: string;
 }
 
-/** The deployment on a host. */
 export class DeployedHost {
   readonly #ssh: SshHost;
   readonly #address: string;
   /** The shell functions prepended to every script. */
-  readonly #library: string;
+  readonly #shellLibrary: string;
 
   constructor(ssh: SshHost, { claim, isForced, managerPort, address }: DeployedHostOptions) {
     this.#ssh = ssh;
     this.#address = address;
-    this.#library = SHELL_LIBRARY + claimFunctions(claim, managerPort, isForced);
+    this.#shellLibrary = SHELL_LIBRARY + claimFunctions(claim, managerPort, isForced);
   }
 
   /** Returns the state of the deployment, or null if the host has none. */
@@ -89,11 +88,15 @@ mkdir -p ${folders.join(" ")} || exit 1
    * Returns a launcher for processes that outlive the connection. Starting a running process again
    * with the same options has no effect.
    *
-   * @param executable The executable's hash. Processes of a different executable are restarted.
-   * @param isBusy Whether a run is in progress, in which case no process may be restarted.
-   * @param secret The line of the group's secret; null if the group is open.
+   * @param executableHash Processes of a different executable are restarted.
+   * @param isRunInProgress If true, no process may be restarted.
+   * @param secret The group's secret, as a line of a secret file; null if the group is open.
    */
-  createLauncher(executable: string, isBusy: boolean, secret: string | null): RemoteLauncher {
+  createLauncher(
+    executableHash: string,
+    isRunInProgress: boolean,
+    secret: string | null,
+  ): RemoteLauncher {
     const closeStdin = (child: Deno.ChildProcess) => void closeInput(child);
     return {
       ...this.executable,
@@ -101,8 +104,10 @@ mkdir -p ${folders.join(" ")} || exit 1
         const role = args[0]!;
         const output = `>run/${role}.json 2>>log/${role}.log`;
         const hasSecret = secret !== null;
-        const script = `# ${executable}\n${this.#startScript(role, args, output, hasSecret)}`;
-        const child = this.#ssh.spawn(`${this.#library}lock
+        const script = `# ${executableHash}\n${
+          this.#buildStartScript(role, args, output, hasSecret)
+        }`;
+        const child = this.#ssh.spawn(`${this.#shellLibrary}lock
 script=${shellQuote(script)}
 options() { grep '^"$mpcomm" '; }
 read_secret ${role}
@@ -112,7 +117,7 @@ if ! runs ${role}; then
 elif [ "$(cat run/${role}.sh)" != "$script" ] || [ -n "$renewed" ]; then
   read_claims ${role}
   if [ -z "$who" ]; then
-    ${isBusy ? "die 'a run is in progress, and this would change it'" : ""}
+    ${isRunInProgress ? "die 'a run is in progress, and this would change it'" : ""}
     stop_role ${role}
     keep_secret ${role}
     launch ${role} "$script"
@@ -147,15 +152,15 @@ $secret
 END
 cat run/manager.next`;
     const bytes = new TextEncoder().encode(`${secret}\n`);
-    const printed = await this.#ssh.run(this.#library + commands, { bytes });
-    return printed.trimEnd().split("\n").at(-1)!;
+    const output = await this.#ssh.run(this.#shellLibrary + commands, { bytes });
+    return output.trimEnd().split("\n").at(-1)!;
   }
 
   /** Starts a run. `secret` is null if the group is open. */
   async startRun(id: string, args: readonly string[], secret: string | null): Promise<void> {
-    const table = args.includes("--json") ? "run.jsonl" : "table.txt";
-    const output = `>${table} 2>stderr.txt`;
-    const script = `${this.#startScript("compare", args, output, secret !== null)}
+    const resultsFile = args.includes("--json") ? "run.jsonl" : "table.txt";
+    const output = `>${resultsFile} 2>stderr.txt`;
+    const script = `${this.#buildStartScript("compare", args, output, secret !== null)}
 echo "$code" 1<>code.new && mv code.new code`;
     const bytes = new TextEncoder().encode(`${secret ?? ""}\n`);
     const commands = `lock
@@ -164,12 +169,12 @@ read_secret compare
 keep_secret compare
 rm -rf out run/fate
 mkdir out
-: >out/${table} >out/stderr.txt
+: >out/${resultsFile} >out/stderr.txt
 put out/id.new ${id}
 put out/words ${shellQuote(commandLine(args))}
 put out/code.new 1 # For when it is killed: the disk may be full by then.
 launch compare ${shellQuote(script)}`;
-    await this.#ssh.run(this.#library + commands, { bytes });
+    await this.#ssh.run(this.#shellLibrary + commands, { bytes });
   }
 
   /**
@@ -177,10 +182,10 @@ launch compare ${shellQuote(script)}`;
    *
    * @throws {Error} if the connection breaks.
    */
-  async follow(show: (to: "stdout" | "stderr", bytes: Uint8Array) => Promise<void>) {
-    const child = this.#ssh.spawn(this.#library + FOLLOW_SCRIPT);
+  async follow(onOutput: (to: "stdout" | "stderr", bytes: Uint8Array) => Promise<void>) {
+    const child = this.#ssh.spawn(this.#shellLibrary + FOLLOW_SCRIPT);
     await Promise.all((["stdout", "stderr"] as const).map(async (name) => {
-      for await (const bytes of skipPreamble(child[name])) await show(name, bytes);
+      for await (const bytes of skipPreamble(child[name])) await onOutput(name, bytes);
     }));
     const { code, signal } = await child.status;
     if (signal === null && await this.#ssh.failure(code, "") === null) return code;
@@ -191,12 +196,11 @@ launch compare ${shellQuote(script)}`;
 
   /** Returns the files of the latest run as a tar archive. */
   results(): AsyncGenerator<Uint8Array> {
-    return this.#ssh.read(`${this.#library}cd out && exec tar -cf - ./*`);
+    return this.#ssh.read(`${this.#shellLibrary}cd out && exec tar -cf - ./*`);
   }
 
-  /** Records whether the results of the latest run have been fetched. */
-  async mark(fate: DeployedRun["fetchState"]): Promise<void> {
-    await this.#run(`put run/fate ${fate}`);
+  async mark(fetchState: DeployedRun["fetchState"]): Promise<void> {
+    await this.#run(`put run/fate ${fetchState}`);
   }
 
   /** Returns the output of all processes. */
@@ -221,19 +225,24 @@ done`);
    * @returns The owners of the remaining roles.
    */
   async remove(): Promise<ReadonlyMap<string, string>> {
-    const printed = await this.#read(REMOVE_SCRIPT);
-    return new Map(printed.matchAll(/^(\w+):(.*)$/gm).map(([, role, who]) => [role!, who!]));
+    const output = await this.#read(REMOVE_SCRIPT);
+    return new Map(output.matchAll(/^(\w+):(.*)$/gm).map(([, role, owner]) => [role!, owner!]));
   }
 
   async #run(script: string): Promise<void> {
-    await this.#ssh.run(this.#library + script);
+    await this.#ssh.run(this.#shellLibrary + script);
   }
 
   /**
    * Returns the start script of a process. The script runs as long as the process, and forwards
    * SIGTERM.
    */
-  #startScript(role: string, args: readonly string[], output: string, hasSecret: boolean): string {
+  #buildStartScript(
+    role: string,
+    args: readonly string[],
+    output: string,
+    hasSecret: boolean,
+  ): string {
     const secretArgs = hasSecret ? ` ${SECRET_OPTION} "$secret"` : "";
     return `umask 077
 cd "\${0%/run/*}" || exit 1
@@ -252,7 +261,7 @@ while kill -0 "$child" 2>/dev/null; do wait "$child"; code=$?; done`;
 
   /** Runs a script and returns its output. `prelude` runs before the shared functions. */
   async #read(script: string, prelude = ""): Promise<string> {
-    const output = this.#ssh.read(prelude + this.#library + script);
+    const output = this.#ssh.read(prelude + this.#shellLibrary + script);
     return await new Response(ReadableStream.from(output)).text();
   }
 }

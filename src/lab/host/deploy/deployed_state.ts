@@ -18,7 +18,6 @@ export interface DeployedRun {
   readonly commandLine: string;
 }
 
-/** The state of the deployment on a host. */
 export interface DeploymentState {
   /** The running processes by role, each with its start time and address as text. */
   readonly running: ReadonlyMap<string, string>;
@@ -34,19 +33,19 @@ export interface DeploymentState {
 }
 
 /** Parses the output of `INSPECT_SCRIPT`. */
-export function parseState(printed: string): DeploymentState {
+export function parseState(output: string): DeploymentState {
   const files = new Map<string, string>();
-  for (const [, name, text] of printed.matchAll(/^(.*?):(.*)$/gm)) {
+  for (const [, name, text] of output.matchAll(/^(.*?):(.*)$/gm)) {
     files.set(name!, (files.get(name!) ?? "") + text);
   }
   const running = new Map<string, string>();
   for (const role of ROLES.filter((role) => files.has(`run/${role}.runs`))) {
     const startedAt = files.get(`run/${role}.since`);
     const address = /"address":"(.*?)"/.exec(files.get(`run/${role}.json`) ?? "")?.[1];
-    const listens = address === undefined ? "" : `: listens at ${address}`;
+    const addressNote = address === undefined ? "" : `: listens at ${address}`;
     running.set(
       role,
-      `runs since ${startedAt} (process ${files.get(`run/${role}.runs`)})${listens}`,
+      `runs since ${startedAt} (process ${files.get(`run/${role}.runs`)})${addressNote}`,
     );
   }
   const code = files.get("out/code");

@@ -35,8 +35,8 @@ export async function detectSsh(): Promise<readonly string[]> {
 /** Returns the arguments to pass on every call to this version of ssh. */
 export function defaultOptions(version: string): readonly string[] {
   const [, major = 0, minor = 0] = (/OpenSSH_\D*(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
-  const [firstMajor, firstMinor] = MIN_VERSION;
-  const isSupported = major > firstMajor || major === firstMajor && minor >= firstMinor;
+  const [minMajor, minMinor] = MIN_VERSION;
+  const isSupported = major > minMajor || major === minMajor && minor >= minMinor;
   return isSupported ? DEFAULT_OPTIONS.flatMap((option) => ["-o", option]) : [];
 }
 
@@ -56,21 +56,23 @@ export async function lookUpAlias(
 }
 
 /** Characters without a special meaning in any shell or in `printf`. */
-const PLAIN = /[A-Za-z0-9 _.,:=+/-]/;
+const SAFE_CHARACTER_PATTERN = /[A-Za-z0-9 _.,:=+/-]/;
 
 /**
  * Returns a command that makes any login shell run the script in a POSIX shell, leaving stdin to
  * the script.
  *
  * Shells differ in how they read quoted text: fish interprets `\'`, and csh `!` and line breaks. So
- * all but plain characters are encoded as octal escapes for `printf`.
+ * all special characters are encoded as octal escapes for `printf`.
  */
 export function remoteCommand(script: string): string {
-  const coded = Array.from(new TextEncoder().encode(script), (byte) => {
+  const escaped = Array.from(new TextEncoder().encode(script), (byte) => {
     const character = String.fromCharCode(byte);
-    return PLAIN.test(character) ? character : `\\0${byte.toString(8).padStart(3, "0")}`;
+    return SAFE_CHARACTER_PATTERN.test(character)
+      ? character
+      : `\\0${byte.toString(8).padStart(3, "0")}`;
   });
-  return `exec sh -c 'eval "$(printf %b "${coded.join("")}")"'`;
+  return `exec sh -c 'eval "$(printf %b "${escaped.join("")}")"'`;
 }
 
 /**

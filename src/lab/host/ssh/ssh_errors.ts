@@ -16,7 +16,7 @@ import { lastLine } from "../child_output.ts";
 export const SSH_FAILED = 255;
 
 /** Error patterns as of OpenSSH 9.2, each with our message for it. The first match wins. */
-const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
+const ERROR_EXPLANATIONS: readonly (readonly [RegExp, (...match: string[]) => string])[] = [
   [
     /HOST IDENTIFICATION HAS CHANGED[^]*key in (.*):\d+$[^]*^Host key for (.*) has changed[^]*failed/m,
     (file, host) =>
@@ -49,11 +49,12 @@ const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = 
   ],
   [
     /Could not resolve hostname (.*?): (.*)$/m,
-    (name, why) => `there is no address for ${name} (${why}): check the name and your network`,
+    (name, reason) =>
+      `there is no address for ${name} (${reason}): check the name and your network`,
   ],
   [
     /^channel \d+: open failed: (?:connect failed: )?(.*)$/m,
-    (why) => `its jump host can't connect to it: ${why}`,
+    (reason) => `its jump host can't connect to it: ${reason}`,
   ],
   [
     /Session open refused by peer|session request failed/i,
@@ -63,16 +64,16 @@ const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = 
 ];
 
 /** Follow-up errors that ssh prints when a proxy command, such as a jump host's, has failed. */
-const FOLLOW_UP_ERROR = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
+const FOLLOW_UP_ERROR_PATTERN = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
 
 /** Returns a one-line explanation of ssh's stderr, or null if it is empty. */
 export function explainSshError(stderr: string): string | null {
   const text = stderr.replaceAll("\r", "");
-  for (const [pattern, format] of REASONS) {
-    const found = pattern.exec(text);
-    if (found !== null) return format(...found.slice(1));
+  for (const [pattern, format] of ERROR_EXPLANATIONS) {
+    const match = pattern.exec(text);
+    if (match !== null) return format(...match.slice(1));
   }
-  const causes = text.split("\n").filter((line) => !FOLLOW_UP_ERROR.test(line)).join("\n");
+  const causes = text.split("\n").filter((line) => !FOLLOW_UP_ERROR_PATTERN.test(line)).join("\n");
   return (lastLine(causes) ?? lastLine(text))?.replace(/^ssh: /, "") ?? null;
 }
 

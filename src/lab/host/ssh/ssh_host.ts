@@ -34,26 +34,24 @@ export interface ScriptInput {
   readonly onSent?: (count: number) => void;
 }
 
-/** Facts that a host reports about itself. */
-interface Facts {
+interface HostFacts {
   readonly system: string;
   readonly home: string;
 }
 
-const FAILED = "a command failed there";
-const BROKEN = "the connection broke";
+const COMMAND_FAILED_ERROR = "a command failed there";
+const CONNECTION_LOST_ERROR = "the connection broke";
 /** How long to wait for ssh's error message after a connection has failed. */
 const ERROR_WAIT_MS = 500;
-/** The timeout for closing a connection. */
 const CLOSE_TIMEOUT_MS = 3000;
 const LOGIN_TIMEOUT_MS = 30_000;
 const CHUNK_BYTES = 65_536;
 const FACT_COUNT = 2;
 /** Precedes each fact, because login shells may print other lines. */
-const MARK = "mpcomm-host ";
+const FACT_PREFIX = "mpcomm-host ";
 
 /** The remote script that runs for the lifetime of the connection. */
-const MASTER_SCRIPT = `printf '${MARK}%s\\n' "$(uname -sm)" "$HOME"\nexec cat >/dev/null`;
+const MASTER_SCRIPT = `printf '${FACT_PREFIX}%s\\n' "$(uname -sm)" "$HOME"\nexec cat >/dev/null`;
 
 export class SshHost {
   /** The host's name for ssh. */
@@ -64,13 +62,13 @@ export class SshHost {
   readonly #socket: string;
   readonly #master: Deno.ChildProcess;
   readonly #stderr: Promise<string>;
-  #facts: Facts = { system: "", home: "" };
+  #facts: HostFacts = { system: "", home: "" };
   readonly #children: Deno.ChildProcess[] = [];
   #closeReason: string | null = null;
-  #isEnding = false;
+  #isClosing = false;
   /**
-   * Whether to close stdin instead of killing ssh, so that the host can distinguish a shutdown from
-   * a broken connection.
+   * Whether `kill` closes ssh's stdin instead of sending a signal, so that the host can distinguish
+   * a shutdown from a broken connection.
    */
   endsWithInput = false;
 
@@ -89,9 +87,9 @@ export class SshHost {
     signal: AbortSignal,
   ): Promise<SshHost> {
     const host = new SshHost(name, index, options);
-    const stop = () => host.kill();
-    signal.addEventListener("abort", stop);
-    if (signal.aborted) stop();
+    const onAbort = () => host.kill();
+    signal.addEventListener("abort", onAbort);
+    if (signal.aborted) onAbort();
     try {
       host.#facts = await host.#readFacts();
       return host;
@@ -99,7 +97,7 @@ export class SshHost {
       host.kill();
       throw error;
     } finally {
-      signal.removeEventListener("abort", stop);
+      signal.removeEventListener("abort", onAbort);
     }
   }
 
@@ -108,7 +106,7 @@ export class SshHost {
     this.#options = options;
     this.#socket = `${options.folder}/${index}`;
     this.ports = new SshPorts(name, this.#socket);
-    this.#master = this.#start([
+    this.#master = this.#spawnSsh([
       "-o",
       "ControlMaster=yes",
       "-o",
@@ -124,7 +122,9 @@ export class SshHost {
       ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
     ], MASTER_SCRIPT);
     this.#stderr = collect(this.#master.stderr);
-    void this.#stderr.then((text) => this.#closeReason = explainSshError(text) ?? BROKEN);
+    void this.#stderr.then((text) =>
+      this.#closeReason = explainSshError(text) ?? CONNECTION_LOST_ERROR
+    );
   }
 
   /**
@@ -134,8 +134,8 @@ export class SshHost {
   async untilLost(): Promise<string> {
     const stderr = await this.#stderr;
     await this.#master.status;
-    if (this.#isEnding) await new Promise(() => {});
-    return explainSshError(stderr) ?? BROKEN;
+    if (this.#isClosing) await new Promise(() => {});
+    return explainSshError(stderr) ?? CONNECTION_LOST_ERROR;
   }
 
   /** The output of `uname -sm` on the host. */
@@ -158,7 +158,7 @@ export class SshHost {
    * until the caller closes it.
    */
   spawn(script: string): Deno.ChildProcess {
-    return this.#start([
+    return this.#spawnSsh([
       // If the connection has ended, ssh must not open a new one.
       "-o",
       "ControlMaster=no",
@@ -178,10 +178,10 @@ export class SshHost {
   async run(script: string, input: ScriptInput | null = null): Promise<string> {
     const child = this.spawn(script);
     const stderr = collect(child.stderr);
-    const printed = collect(child.stdout);
-    const [{ code }] = await Promise.all([child.status, feed(child, input)]);
-    await this.#check(code, stderr);
-    return await printed;
+    const stdout = collect(child.stdout);
+    const [{ code }] = await Promise.all([child.status, writeInput(child, input)]);
+    await this.#checkExitCode(code, stderr);
+    return await stdout;
   }
 
   /**
@@ -193,7 +193,7 @@ export class SshHost {
     const child = this.spawn(`echo '${RELAY_MARK}'\n${script}`);
     const stderr = collect(child.stderr);
     yield* skipPreamble(child.stdout);
-    await this.#check((await child.status).code, stderr);
+    await this.#checkExitCode((await child.status).code, stderr);
   }
 
   /** Returns the error if the exit code means that ssh itself failed; otherwise null. */
@@ -201,11 +201,11 @@ export class SshHost {
     if (code !== SSH_FAILED) return null;
     // If the master connection has failed, its error message is about to arrive.
     await Promise.race([this.#stderr, pause(ERROR_WAIT_MS)]);
-    return this.#closeReason ?? explainSshError(message) ?? BROKEN;
+    return this.#closeReason ?? explainSshError(message) ?? CONNECTION_LOST_ERROR;
   }
 
   async close(): Promise<void> {
-    this.#isEnding = true;
+    this.#isClosing = true;
     await closeInput(this.#master);
     this.endsWithInput = false;
     await waitOrKill(this.#master, CLOSE_TIMEOUT_MS, () => this.kill());
@@ -213,7 +213,7 @@ export class SshHost {
 
   /** Kills the connection and all its sessions. */
   kill(): void {
-    this.#isEnding = true;
+    this.#isClosing = true;
     for (const child of this.#children) {
       if (this.endsWithInput) void closeInput(child);
       else signalChild(child, "SIGKILL");
@@ -221,35 +221,35 @@ export class SshHost {
   }
 
   /** Throws if a script has failed, with the last line of its error output. */
-  async #check(code: number, stderr: Promise<string>): Promise<void> {
+  async #checkExitCode(code: number, stderr: Promise<string>): Promise<void> {
     if (code === 0) return;
     const message = await stderr;
-    throw new Error(await this.failure(code, message) ?? lastLine(message) ?? FAILED);
+    throw new Error(await this.failure(code, message) ?? lastLine(message) ?? COMMAND_FAILED_ERROR);
   }
 
-  async #readFacts(): Promise<Facts> {
+  async #readFacts(): Promise<HostFacts> {
     const facts: string[] = [];
-    let greeting = "";
-    const complete = Promise.withResolvers<void>();
+    let banner = "";
+    const factsRead = Promise.withResolvers<void>();
     void readLines(this.#master.stdout, (line) => {
       if (facts.length === FACT_COUNT) return;
-      if (line.startsWith(MARK)) facts.push(line.slice(MARK.length));
-      else if (line.trim() !== "") greeting = line.trim();
-      if (facts.length === FACT_COUNT) complete.resolve();
-    }).then(() => complete.resolve());
+      if (line.startsWith(FACT_PREFIX)) facts.push(line.slice(FACT_PREFIX.length));
+      else if (line.trim() !== "") banner = line.trim();
+      if (facts.length === FACT_COUNT) factsRead.resolve();
+    }).then(() => factsRead.resolve());
     const { loginTimeoutMs = LOGIN_TIMEOUT_MS } = this.#options;
-    const tooLong = `its shell doesn't respond: no output for ${loginTimeoutMs / 1000} s`;
-    const timer = setTimeout(() => complete.reject(new Error(tooLong)), loginTimeoutMs);
-    await complete.promise.finally(() => clearTimeout(timer));
+    const timeoutMessage = `its shell doesn't respond: no output for ${loginTimeoutMs / 1000} s`;
+    const timer = setTimeout(() => factsRead.reject(new Error(timeoutMessage)), loginTimeoutMs);
+    await factsRead.promise.finally(() => clearTimeout(timer));
     const [system, home] = facts;
     if (system !== undefined && home !== undefined) return { system, home };
     const stderr = await this.#stderr;
     const { code } = await this.#master.status;
     if (system !== undefined || code === SSH_FAILED && stderr !== "") {
-      throw new Error(explainSshError(stderr) ?? BROKEN);
+      throw new Error(explainSshError(stderr) ?? CONNECTION_LOST_ERROR);
     }
-    // Cloud images and accounts without a shell print the reason as a greeting.
-    const message = greeting || lastLine(stderr);
+    // Cloud images, and accounts without a shell, print the reason as a login banner.
+    const message = banner || lastLine(stderr);
     throw new Error(
       message
         ? `its shell exited immediately with the message: ${message}`
@@ -257,15 +257,15 @@ export class SshHost {
     );
   }
 
-  #start(options: readonly string[], script: string): Deno.ChildProcess {
-    const args = [...this.#args(options), remoteCommand(script)];
+  #spawnSsh(options: readonly string[], script: string): Deno.ChildProcess {
+    const args = [...this.#buildArgs(options), remoteCommand(script)];
     const piped = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...piped, detached: true });
     this.#children.push(child);
     return child;
   }
 
-  #args(more: readonly string[]): string[] {
+  #buildArgs(sshOptions: readonly string[]): string[] {
     const { config, extraArgs = [] } = this.#options;
     return [
       ...extraArgs,
@@ -281,7 +281,7 @@ export class SshHost {
       "LogLevel=ERROR",
       "-o",
       "RemoteCommand=none",
-      ...more,
+      ...sshOptions,
       "--",
       this.name,
     ];
@@ -289,14 +289,14 @@ export class SshHost {
 }
 
 /** Writes the input to a process's stdin, and closes it. */
-async function feed(child: Deno.ChildProcess, input: ScriptInput | null): Promise<void> {
+async function writeInput(child: Deno.ChildProcess, input: ScriptInput | null): Promise<void> {
   const writer = child.stdin.getWriter();
   const { bytes, onSent } = input ?? { bytes: new Uint8Array() };
   try {
-    for (let from = 0; from < bytes.length; from += CHUNK_BYTES) {
-      const part = bytes.subarray(from, from + CHUNK_BYTES);
-      await writer.write(part);
-      onSent?.(part.length);
+    for (let offset = 0; offset < bytes.length; offset += CHUNK_BYTES) {
+      const chunk = bytes.subarray(offset, offset + CHUNK_BYTES);
+      await writer.write(chunk);
+      onSent?.(chunk.length);
     }
     await writer.close();
   } catch {

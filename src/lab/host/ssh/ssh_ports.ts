@@ -5,7 +5,6 @@ import { collect, lastLine } from "../child_output.ts";
 import { waitOrKill } from "../launcher.ts";
 import { SSH_FAILED } from "./ssh_errors.ts";
 
-/** The timeout for a control request. */
 const CONTROL_TIMEOUT_MS = 5000;
 
 export class SshPorts {
@@ -24,8 +23,11 @@ export class SshPorts {
    * @throws {Error} with a one-line message, if that fails.
    */
   async forward(port: number): Promise<void> {
-    const where = `127.0.0.1:${port}`;
-    const { code, stderr } = await this.#control("forward", ["-L", `${where}:${where}`]);
+    const address = `127.0.0.1:${port}`;
+    const { code, stderr } = await this.#sendControlRequest("forward", [
+      "-L",
+      `${address}:${address}`,
+    ]);
     if (code !== 0) throw new Error(`port ${port} can't be forwarded: ${lastLine(stderr)}`);
   }
 
@@ -35,14 +37,14 @@ export class SshPorts {
    * @throws {Error} with a one-line message, if port forwarding isn't allowed.
    */
   async isTaken(port: number): Promise<boolean> {
-    const { code, stderr } = await this.#control(null, ["-W", `127.0.0.1:${port}`]);
+    const { code, stderr } = await this.#sendControlRequest(null, ["-W", `127.0.0.1:${port}`]);
     if (code !== SSH_FAILED) return true;
     if (/refused/i.test(stderr)) return false;
     throw new Error(`ports can't be forwarded: ${lastLine(stderr)}`);
   }
 
   /** Runs ssh without a script or input. */
-  async #control(
+  async #sendControlRequest(
     command: "forward" | null,
     options: readonly string[],
   ): Promise<{ readonly code: number; readonly stderr: string }> {
@@ -65,8 +67,8 @@ export class SshPorts {
       "--",
       this.#name,
     ];
-    const output = { stdin: "null", stdout: "null", stderr: "piped" } as const;
-    const child = startProgram("ssh", { args, ...output, detached: true });
+    const stdio = { stdin: "null", stdout: "null", stderr: "piped" } as const;
+    const child = startProgram("ssh", { args, ...stdio, detached: true });
     const stderr = collect(child.stderr);
     await waitOrKill(child, CONTROL_TIMEOUT_MS);
     return { code: (await child.status).code, stderr: await stderr };

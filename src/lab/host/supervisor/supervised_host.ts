@@ -17,17 +17,15 @@ import {
 } from "./supervised_process.ts";
 import { FOLDER_MARK, followScript, INPUT_FDS, resumeScript, startScript } from "./supervisor.ts";
 
-/**
- * The heartbeat interval. It is shortened if fewer than `MIN_HEARTBEATS` would fit in the timeout.
- */
-const HEARTBEAT_S = 5;
-const MIN_HEARTBEATS = 4;
-const RETRY_MS: Millis = 2000;
+/** Shortened if fewer than `MIN_HEARTBEATS_PER_TIMEOUT` would fit in the orphan timeout. */
+const HEARTBEAT_INTERVAL_S = 5;
+const MIN_HEARTBEATS_PER_TIMEOUT = 4;
+const RETRY_DELAY_MS: Millis = 2000;
 /** The timeout for a host to stop its processes. */
 const STOP_TIMEOUT_MS: Millis = 5000;
 
 export interface SupervisionOptions {
-  /** The line of the group's secret. */
+  /** The group's secret, as a line of a secret file. */
   readonly secret: string;
   /** The host stops all processes after this long without a heartbeat. */
   readonly orphanTimeoutMs: Millis;
@@ -43,41 +41,40 @@ export interface SupervisionOptions {
    * Called when the connection is lost, with the time until which the host keeps the processes
    * running.
    */
-  readonly onLost: (until: Date) => void;
-  /** Called after a reconnect. */
+  readonly onLost: (deadline: Date) => void;
   readonly onReconnected: (ssh: SupervisedConnection) => void | Promise<void>;
 }
 
 export class SupervisedHost implements ConnectionSource {
   readonly #options: SupervisionOptions;
   readonly #heartbeatS: number;
-  readonly #ticks: number;
+  readonly #maxMissedHeartbeats: number;
   #ssh: SupervisedConnection;
   /** The session that forwards commands to the supervisor; null until the supervisor is started. */
-  #control: Deno.ChildProcess | null = null;
+  #controlSession: Deno.ChildProcess | null = null;
   #folder = "";
-  #processes = 0;
-  readonly #inputs = [...INPUT_FDS];
+  #processCount = 0;
+  readonly #freeInputFds = [...INPUT_FDS];
   /** Resolves when the current connection has been lost and reconnecting has started. */
-  #lost: Promise<void> = Promise.resolve();
-  #connected: Promise<SupervisedConnection>;
-  #until: Date | null = null;
-  readonly #closed = new AbortController();
+  #connectionLost: Promise<void> = Promise.resolve();
+  #nextConnection: Promise<SupervisedConnection>;
+  #orphanDeadline: Date | null = null;
+  readonly #closeController = new AbortController();
 
   constructor(ssh: SupervisedConnection, options: SupervisionOptions) {
     this.#ssh = ssh;
-    this.#connected = Promise.resolve(ssh);
+    this.#nextConnection = Promise.resolve(ssh);
     this.#options = options;
-    const maxHeartbeatS = Math.floor(options.orphanTimeoutMs / 1000 / MIN_HEARTBEATS);
-    this.#heartbeatS = Math.max(Math.min(HEARTBEAT_S, maxHeartbeatS), 1);
-    this.#ticks = Math.ceil(options.orphanTimeoutMs / 1000 / this.#heartbeatS);
+    const maxHeartbeatS = Math.floor(options.orphanTimeoutMs / 1000 / MIN_HEARTBEATS_PER_TIMEOUT);
+    this.#heartbeatS = Math.max(Math.min(HEARTBEAT_INTERVAL_S, maxHeartbeatS), 1);
+    this.#maxMissedHeartbeats = Math.ceil(options.orphanTimeoutMs / 1000 / this.#heartbeatS);
   }
 
   /**
    * While the host is unreachable, the time at which it will stop the processes; otherwise null.
    */
   get until(): Date | null {
-    return this.#control === null ? null : this.#until;
+    return this.#controlSession === null ? null : this.#orphanDeadline;
   }
 
   /**
@@ -93,18 +90,23 @@ export class SupervisedHost implements ConnectionSource {
       environment,
       prepare: async () => {
         const { secret } = this.#options;
-        await this.#attach(this.#ssh, startScript(this.#ticks, this.#heartbeatS), `${secret}\n`);
+        await this.#attach(
+          this.#ssh,
+          startScript(this.#maxMissedHeartbeats, this.#heartbeatS),
+          `${secret}\n`,
+        );
         environment.TMPDIR = this.#folder;
       },
       spawn: (args, extraEnvironment) => {
-        const n = ++this.#processes;
-        const input = this.#inputs.shift();
+        const processNumber = ++this.#processCount;
+        const input = this.#freeInputFds.shift();
         assert(input !== undefined, "a host has a free input descriptor");
         const fullArgs = [...args, SECRET_OPTION, `${this.#folder}/secret`];
         const script = execScript({ file, environment }, fullArgs, extraEnvironment);
-        const follow = (from: number) => followScript(this.#folder, n, input, script, from);
-        const child = new SupervisedProcess(this, follow);
-        void child.ended.then(() => this.#inputs.push(input));
+        const buildFollowScript = (offset: number) =>
+          followScript(this.#folder, processNumber, input, script, offset);
+        const child = new SupervisedProcess(this, buildFollowScript);
+        void child.ended.then(() => this.#freeInputFds.push(input));
         return child;
       },
       release: (child) => void closeInput(child),
@@ -115,22 +117,24 @@ export class SupervisedHost implements ConnectionSource {
   }
 
   async connection(broken: SupervisedConnection | null): Promise<SupervisedConnection> {
-    if (broken === this.#ssh) await this.#lost;
-    return await this.#connected;
+    if (broken === this.#ssh) await this.#connectionLost;
+    return await this.#nextConnection;
   }
 
   /** Stops all processes on the host, if it is reachable. */
   async close(): Promise<void> {
-    if (this.#control === null) return;
+    if (this.#controlSession === null) return;
     // A reconnect may be about to succeed.
-    if (this.#until !== null) await waitAtMost(STOP_TIMEOUT_MS, this.#connected.catch(() => {}));
-    this.#closed.abort();
-    if (this.#until !== null) return;
-    const control = this.#control;
-    await writeText(control, "end\n");
-    let hasEnded = false;
-    await waitAtMost(STOP_TIMEOUT_MS, control.status.then(() => hasEnded = true));
-    if (!hasEnded) this.#until = this.#orphanDeadline();
+    if (this.#orphanDeadline !== null) {
+      await waitAtMost(STOP_TIMEOUT_MS, this.#nextConnection.catch(() => {}));
+    }
+    this.#closeController.abort();
+    if (this.#orphanDeadline !== null) return;
+    const session = this.#controlSession;
+    await writeText(session, "end\n");
+    let hasExited = false;
+    await waitAtMost(STOP_TIMEOUT_MS, session.status.then(() => hasExited = true));
+    if (!hasExited) this.#orphanDeadline = this.#computeOrphanDeadline();
   }
 
   /**
@@ -138,39 +142,39 @@ export class SupervisedHost implements ConnectionSource {
    * folder.
    */
   async #attach(ssh: SupervisedConnection, script: string, input = ""): Promise<void> {
-    const control = ssh.spawn(script);
+    const session = ssh.spawn(script);
     ssh.endsWithInput = true;
-    if (input !== "") void writeText(control, input);
-    const stderr = collect(control.stderr);
+    if (input !== "") void writeText(session, input);
+    const stderr = collect(session.stderr);
     const folder = await findLine(
-      control.stdout,
+      session.stdout,
       (text) => text.startsWith(FOLDER_MARK) ? text.slice(FOLDER_MARK.length) : null,
     );
     if (folder === null) {
       const errorOutput = await stderr;
-      const { code } = await control.status;
+      const { code } = await session.status;
       throw new Error(
         await ssh.failure(code, errorOutput) ?? lastLine(errorOutput) ?? "its shell has ended",
       );
     }
-    const timer = setInterval(() => void writeText(control, "alive\n"), this.#heartbeatS * 1000);
-    void control.status.then(() => clearInterval(timer));
+    const timer = setInterval(() => void writeText(session, "alive\n"), this.#heartbeatS * 1000);
+    void session.status.then(() => clearInterval(timer));
     this.#folder = folder;
-    this.#control = control;
+    this.#controlSession = session;
     this.#ssh = ssh;
-    this.#until = null;
-    this.#lost = ssh.untilLost().then(() => {
-      this.#until = this.#orphanDeadline();
-      this.#options.onLost(this.#until);
-      this.#connected = this.#reconnect();
-      this.#connected.catch(() => {}); // Callers of `connection()` get the error.
+    this.#orphanDeadline = null;
+    this.#connectionLost = ssh.untilLost().then(() => {
+      this.#orphanDeadline = this.#computeOrphanDeadline();
+      this.#options.onLost(this.#orphanDeadline);
+      this.#nextConnection = this.#reconnect();
+      this.#nextConnection.catch(() => {}); // Callers of `connection()` get the error.
     });
   }
 
   async #reconnect(): Promise<SupervisedConnection> {
     const { connect, onReconnected } = this.#options;
-    const stop = AbortSignal.any([this.#options.stop, this.#closed.signal]);
-    const until = this.#until!;
+    const stop = AbortSignal.any([this.#options.stop, this.#closeController.signal]);
+    const orphanDeadline = this.#orphanDeadline!;
     for (;;) {
       let ssh: SupervisedConnection | null = null;
       try {
@@ -181,14 +185,14 @@ export class SupervisedHost implements ConnectionSource {
       } catch (error) {
         // If the host is reachable but the supervisor is gone, retrying is pointless.
         const isSupervisorGone = ssh !== null && ssh.closeReason === null;
-        if (isSupervisorGone) this.#control = null;
-        if (isSupervisorGone || stop.aborted || Date.now() > until.getTime()) throw error;
+        if (isSupervisorGone) this.#controlSession = null;
+        if (isSupervisorGone || stop.aborted || Date.now() > orphanDeadline.getTime()) throw error;
       }
-      await pause(RETRY_MS, stop);
+      await pause(RETRY_DELAY_MS, stop);
     }
   }
 
-  #orphanDeadline(): Date {
+  #computeOrphanDeadline(): Date {
     return new Date(Date.now() + this.#options.orphanTimeoutMs);
   }
 }

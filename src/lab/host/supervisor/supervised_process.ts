@@ -29,7 +29,7 @@ export interface ConnectionSource {
   connection(broken: SupervisedConnection | null): Promise<SupervisedConnection>;
 }
 
-interface Exit {
+interface ExitStatus {
   readonly code: number;
   /** The last lines of the process's stderr. */
   readonly stderrTail: string;
@@ -42,17 +42,17 @@ export class SupervisedProcess implements LabChild {
   readonly stderr: ReadableStream<Uint8Array>;
   readonly status: Promise<{ readonly code: number }>;
   readonly #host: ConnectionSource;
-  readonly #follow: (from: number) => string;
-  readonly #ended = Promise.withResolvers<void>();
-  readonly #end = Promise.withResolvers<Exit>();
+  readonly #buildFollowScript: (offset: number) => string;
+  readonly #exited = Promise.withResolvers<void>();
+  readonly #exitStatus = Promise.withResolvers<ExitStatus>();
   readonly #detached = Promise.withResolvers<null>();
-  #received = 0;
+  #receivedBytes = 0;
   #session: Deno.ChildProcess | null = null;
 
-  /** @param follow Returns a script that prints the process's output from a byte offset. */
-  constructor(host: ConnectionSource, follow: (from: number) => string) {
+  /** @param buildFollowScript Returns a script that prints the output from a byte offset. */
+  constructor(host: ConnectionSource, buildFollowScript: (offset: number) => string) {
     this.#host = host;
-    this.#follow = follow;
+    this.#buildFollowScript = buildFollowScript;
     this.stdin = new WritableStream({
       write: async (bytes) => {
         if (this.#session !== null) await writeBytes(this.#session, bytes);
@@ -60,22 +60,22 @@ export class SupervisedProcess implements LabChild {
       close: () => this.kill(),
     });
     this.stdout = ReadableStream.from(this.#read());
-    this.status = this.#end.promise.then(({ code }) => ({ code }));
+    this.status = this.#exitStatus.promise.then(({ code }) => ({ code }));
     this.stderr = ReadableStream.from(this.#readStderr());
   }
 
   /** Resolves when the process exits, unless the handle was detached first. */
   get ended(): Promise<void> {
-    return this.#ended.promise;
+    return this.#exited.promise;
   }
 
   kill(): void {
     this.#detached.resolve(null);
-    this.#end.resolve({ code: DETACHED_EXIT_CODE, stderrTail: "" });
+    this.#exitStatus.resolve({ code: DETACHED_EXIT_CODE, stderrTail: "" });
   }
 
   async *#readStderr(): AsyncGenerator<Uint8Array> {
-    yield new TextEncoder().encode((await this.#end.promise).stderrTail);
+    yield new TextEncoder().encode((await this.#exitStatus.promise).stderrTail);
   }
 
   async *#read(): AsyncGenerator<Uint8Array> {
@@ -85,7 +85,7 @@ export class SupervisedProcess implements LabChild {
         ssh = await Promise.race([this.#host.connection(ssh), this.#detached.promise]);
       } while (ssh !== null && !(yield* this.#readFrom(ssh)));
     } catch (error) {
-      this.#end.resolve({ code: SSH_FAILED, stderrTail: (error as Error).message });
+      this.#exitStatus.resolve({ code: SSH_FAILED, stderrTail: (error as Error).message });
     } finally {
       this.kill();
     }
@@ -97,47 +97,50 @@ export class SupervisedProcess implements LabChild {
    * @throws {Error} with a one-line message, if the output stops although the connection is open.
    */
   async *#readFrom(ssh: SupervisedConnection): AsyncGenerator<Uint8Array, boolean> {
-    const session = this.#session = ssh.spawn(this.#follow(this.#received));
-    const complete = Promise.withResolvers<null>();
-    let length = Infinity;
+    const session = this.#session = ssh.spawn(this.#buildFollowScript(this.#receivedBytes));
+    const outputComplete = Promise.withResolvers<null>();
+    let totalBytes = Infinity;
     let code = 0;
     let stderrTail = "";
     const checkComplete = () => {
-      if (this.#received < length) return;
-      this.#end.resolve({ code, stderrTail });
-      complete.resolve(null);
+      if (this.#receivedBytes < totalBytes) return;
+      this.#exitStatus.resolve({ code, stderrTail });
+      outputComplete.resolve(null);
     };
     void readLines(session.stderr, (line) => {
       if (line === RELAY_MARK) stderrTail = "";
       else if (!line.startsWith(END_MARK)) stderrTail += `${line}\n`;
       else {
-        [code, length] = line.slice(END_MARK.length).split(/ +/).map(Number) as [number, number];
-        this.#ended.resolve();
+        [code, totalBytes] = line.slice(END_MARK.length).split(/ +/).map(Number) as [
+          number,
+          number,
+        ];
+        this.#exited.resolve();
         checkComplete();
       }
     });
     const output = skipPreamble(session.stdout);
-    let isOver = false;
-    let stop = () => {};
-    void Promise.race([complete.promise, this.#detached.promise]).then(() => {
-      isOver = true;
-      stop();
+    let isDone = false;
+    let cancelRead = () => {};
+    void Promise.race([outputComplete.promise, this.#detached.promise]).then(() => {
+      isDone = true;
+      cancelRead();
     });
     for (;;) {
       // Avoid `Promise.race` here: each race with a long-pending promise would retain its chunk of
       // output.
       const next = Promise.withResolvers<IteratorResult<Uint8Array> | null>();
-      stop = () => next.resolve(null);
-      if (isOver) stop();
+      cancelRead = () => next.resolve(null);
+      if (isDone) cancelRead();
       output.next().then(next.resolve, next.reject);
-      const part = await next.promise;
-      if (part === null) {
+      const chunk = await next.promise;
+      if (chunk === null) {
         void closeInput(session);
         return true;
       }
-      if (part.done) break;
-      this.#received += part.value.length;
-      yield part.value;
+      if (chunk.done) break;
+      this.#receivedBytes += chunk.value.length;
+      yield chunk.value;
       checkComplete();
     }
     await session.status;

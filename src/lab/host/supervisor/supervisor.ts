@@ -36,7 +36,6 @@ export const FOLDER_MARK = "mpcomm-folder ";
 /** Precedes a process's exit code and the length of its output. */
 export const END_MARK = "mpcomm-ended ";
 
-/** The error for a supervisor that no longer exists. */
 export const SUPERVISOR_GONE =
   "what the lab started there has ended: the host rebooted, or it had no contact with this " +
   "machine for too long";
@@ -44,9 +43,9 @@ export const SUPERVISOR_GONE =
 /** The grace period for processes to exit. */
 const EXIT_GRACE_S = 3;
 /** The delay before checking whether sshd has exited too. */
-const SETTLE_S = 1;
+const SSHD_EXIT_WAIT_S = 1;
 /** The number of stderr lines to forward from a process. */
-const LAST_LINES = 50;
+const STDERR_TAIL_LINES = 50;
 
 /**
  * The supervisor. $1: the number of ticks without a heartbeat after which it exits. $2: seconds per
@@ -90,16 +89,17 @@ exec 3>ask
 echo alive >&3
 echo "${FOLDER_MARK}$PWD"
 while read -r word; do echo "$word" >&3; done
-sleep ${SETTLE_S}
+sleep ${SSHD_EXIT_WAIT_S}
 kill -0 "$PPID" 2>/dev/null || kill 0
 echo end >&3
 wait`;
 
 /**
- * Returns a script that starts a supervisor, which exits after `ticks` ticks without a heartbeat.
- * The script reads the secret from its first input line, to keep it off any command line.
+ * Returns a script that starts a supervisor, which exits after `maxTicks` ticks without a
+ * heartbeat. The script reads the secret from its first input line, to keep it off any command
+ * line.
  */
-export function startScript(ticks: number, tickS: number): string {
+export function startScript(maxTicks: number, tickS: number): string {
   return `${DETACH}umask 077
 IFS= read -r secret || exit 1
 folder=\${TMPDIR:-/tmp}/mpcomm-${crypto.randomUUID()}
@@ -107,7 +107,7 @@ mkdir "$folder" && cd "$folder" && mkfifo ask over && cat >secret <<END || exit 
 $secret
 END
 printf %s ${shellQuote(SUPERVISOR_SCRIPT)} >supervisor || exit 1
-detach sh ./supervisor ${ticks} ${tickS}
+detach sh ./supervisor ${maxTicks} ${tickS}
 ${CONTROL_SCRIPT}`;
 }
 
@@ -118,28 +118,28 @@ export function resumeScript(folder: string): string {
 
 /**
  * Returns a script that starts process `n` unless it is already started, and streams its output
- * from byte offset `from`. When the process exits, the script prints the tail of the process's
+ * from the byte `offset`. When the process exits, the script prints the tail of the process's
  * stderr and the total output length to stderr. The script's stdin is passed to the process.
  *
- * @param input One of {@linkcode INPUT_FDS} that no running process uses.
+ * @param inputFd One of {@linkcode INPUT_FDS} that no running process uses.
  */
 export function followScript(
   folder: string,
   n: number,
-  input: number,
+  inputFd: number,
   script: string,
-  from: number,
+  offset: number,
 ): string {
   return `${enterFolder(folder)}if [ ! -f ${n}.sh ]; then
   mkfifo ${n}.in ${n}.run && : >${n}.out && printf %s ${shellQuote(script)} >${n}.sh || exit 1
-  echo start ${n} ${input} >ask
+  echo start ${n} ${inputFd} >ask
 fi
 echo '${RELAY_MARK}'
 echo '${RELAY_MARK}' >&2
-tail -c +${from + 1} -f ${n}.out &
+tail -c +${offset + 1} -f ${n}.out &
 {
   cat ${n}.run 2>/dev/null
-  tail -n ${LAST_LINES} ${n}.err
+  tail -n ${STDERR_TAIL_LINES} ${n}.err
   echo "${END_MARK}$(cat ${n}.code) $(wc -c <${n}.out)"
   cat over 2>/dev/null
   kill 0
