@@ -25,26 +25,25 @@ export type ChatInput =
   | { readonly type: "text"; readonly text: string }
   | { readonly type: "command"; readonly command: string }
   /** Invalid input; `reason` is shown to the user. */
-  | { readonly type: "mistake"; readonly reason: string }
-  /** An empty line. */
-  | { readonly type: "nothing" };
+  | { readonly type: "invalid"; readonly reason: string }
+  | { readonly type: "empty" };
 
 /**
  * Parses an input line. Surrounding whitespace is kept in text and ignored around a command. A
  * leading `//` escapes a slash.
  */
 export function parseChatInput(line: string): ChatInput {
-  if (line.trim() === "") return { type: "nothing" };
+  if (line.trim() === "") return { type: "empty" };
   if (line.startsWith("//")) return { type: "text", text: line.slice(1) };
   if (!line.startsWith("/")) return { type: "text", text: line };
   const [command = "", ...args] = line.slice(1).trim().split(/\s+/);
   if (CHAT_COMMANDS.find(command) !== undefined) {
     if (args.length === 0) return { type: "command", command };
-    return { type: "mistake", reason: `/${command} takes no arguments; not sent` };
+    return { type: "invalid", reason: `/${command} takes no arguments; not sent` };
   }
   const suggestion = CHAT_COMMANDS.similar(command);
   const hint = suggestion === undefined
     ? "/help lists the commands; to begin a line with /, type //"
     : `did you mean /${suggestion}?`;
-  return { type: "mistake", reason: `no command ${quote(`/${command}`)} (${hint}); not sent` };
+  return { type: "invalid", reason: `no command ${quote(`/${command}`)} (${hint}); not sent` };
 }

@@ -42,7 +42,7 @@ export class ChatSession {
   #rejectionReason: string | null = null;
   #hasEnded = false;
   /** Typed or pasted lines that wait for room in the send queue. */
-  readonly #backlogLength: string[] = [];
+  readonly #backlog: string[] = [];
   #member: ChatMemberPort | null = null;
 
   constructor(options: ChatSessionOptions) {
@@ -89,9 +89,9 @@ export class ChatSession {
    */
   type(line: string): void {
     const inFlightBefore = this.#inFlight;
-    const mustWait = this.#backlogLength.length > 0 && parseChatInput(line).type === "text";
+    const mustWait = this.#backlog.length > 0 && parseChatInput(line).type === "text";
     if (mustWait || !this.#handleLine(line)) {
-      if (this.#backlogLength.push(line) === 1) void this.#drainBacklog();
+      if (this.#backlog.push(line) === 1) void this.#drainBacklog();
     } else if (!this.#hasStarted && this.#inFlight > inFlightBefore) {
       this.output.notice("The line will be sent when the chat starts");
     }
@@ -99,7 +99,7 @@ export class ChatSession {
 
   /** The number of typed lines that the chat has not accepted yet. */
   get backlog(): number {
-    return this.#backlogLength.length;
+    return this.#backlog.length;
   }
 
   /**
@@ -107,8 +107,8 @@ export class ChatSession {
    * for the chat to start if there are unsent lines.
    */
   async feed(line: string, stop: AbortSignal): Promise<void> {
-    const { type: handleTypedLine, command } = { command: null, ...parseChatInput(line) };
-    const isQuit = handleTypedLine === "command" && command === "quit";
+    const { type, command } = { command: null, ...parseChatInput(line) };
+    const isQuit = type === "command" && command === "quit";
     for (;;) {
       const mustDelayQuit = isQuit && !this.#hasStarted && this.#inFlight > 0;
       if (this.#hasEnded || stop.aborted || !mustDelayQuit && this.#handleLine(line)) return;
@@ -137,8 +137,8 @@ export class ChatSession {
   }
 
   async #drainBacklog(): Promise<void> {
-    while (this.#backlogLength.length > 0 && !this.#hasEnded) {
-      if (this.#handleLine(this.#backlogLength[0]!)) this.#backlogLength.shift();
+    while (this.#backlog.length > 0 && !this.#hasEnded) {
+      if (this.#handleLine(this.#backlog[0]!)) this.#backlog.shift();
       else await pause(RETRY_MS);
     }
   }
@@ -152,9 +152,9 @@ export class ChatSession {
     if (this.#hasEnded) return true;
     const input = parseChatInput(line);
     switch (input.type) {
-      case "nothing":
+      case "empty":
         return true;
-      case "mistake":
+      case "invalid":
         this.output.complain(input.reason);
         return true;
       case "command":

@@ -14,8 +14,14 @@ import type { CompareRunOptions } from "./compare_options.ts";
 export interface Experiment extends
   Pick<
     CompareRunOptions,
-    | ("order" | "interval" | "payloadBytes" | "outstanding" | "senders")
-    | ("warmUp" | "timeoutMs" | "log")
+    | "order"
+    | "interval"
+    | "payloadBytes"
+    | "outstanding"
+    | "senders"
+    | "warmUp"
+    | "timeoutMs"
+    | "log"
   > {
   readonly peers: number;
   /** The names of the processes, if given. */

@@ -42,6 +42,7 @@ export class StartSignalListener implements Disposable {
 
 /** Sends the start signal to the lab that started this process, if there is one. */
 export async function sendStartSignal(): Promise<void> {
+  // `ring` is the relay format's name for the start signal.
   if (isRelayed()) return sendToLab({ type: "ring" });
   const port = Number(Deno.env.get(START_PORT_VARIABLE));
   if (!(port > 0)) return;

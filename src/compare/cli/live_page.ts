@@ -123,10 +123,10 @@ export class LivePage {
   }
 
   /** Publishes the members that have registered so far. */
-  members(publishMembers: readonly LiveMember[]): void {
+  members(members: readonly LiveMember[]): void {
     const message = {
       type: "members",
-      members: publishMembers.map(({ name, region }) => ({ name, region })),
+      members: members.map(({ name, region }) => ({ name, region })),
     } as const;
     const text = JSON.stringify(message);
     if (this.#membersMessageId !== null && text === this.#lastMembersJson) return;
@@ -135,12 +135,12 @@ export class LivePage {
   }
 
   /** Publishes the start of a run, and returns the receiver for its events. */
-  order({ order: startRun, processes, messages, log }: FollowedRun): RunViewer {
+  order({ order, processes, messages, log }: FollowedRun): RunViewer {
     this.#withdrawRun();
     const startAt = Date.now();
     this.#retain({
       type: "order",
-      order: startRun,
+      order,
       processes: processes.map(({ name, region }) => ({ name, region })),
       messages,
       maxEvents: log ? MAX_EVENTS : 0,
@@ -159,8 +159,8 @@ export class LivePage {
         );
       },
       onEvents: (process, events) => this.#publishEvents(process, events, startAt),
-      onView: (process, { after, restored, number, members: publishMembers, left, since, at }) => {
-        const record = { after, restored, number, members: publishMembers, left };
+      onView: (process, { after, restored, number, members, left, since, at }) => {
+        const record = { after, restored, number, members, left };
         const times = {
           since: roundToMicroseconds(since - startAt),
           at: roundToMicroseconds(at - startAt),
@@ -188,13 +188,13 @@ export class LivePage {
   }
 
   /** Publishes the report of a finished experiment. The last report ends the feed. */
-  report(publishReport: ReportData, isLast: boolean): void {
+  report(report: ReportData, isLast: boolean): void {
     this.#withdrawExperiment();
-    this.#retain({ type: "report", report: publishReport });
+    this.#retain({ type: "report", report });
     if (!isLast) return;
     this.#end();
     // New viewers get the report as a file that they can save.
-    this.#server.setPage(htmlReport(publishReport));
+    this.#server.setPage(htmlReport(report));
   }
 
   /** Publishes a failure, unless the last report has been published. */

@@ -76,9 +76,9 @@ export async function loggedReport(
 }
 
 /** Returns the run's summary, including the notes in `run.json`. */
-function summarizeLoggedRun({ logged, judgement, event }: CheckedLog): RunEvent {
+function summarizeLoggedRun({ logged, judgement: checkResult, event }: CheckedLog): RunEvent {
   const { messagesPerPeer, senders, datagrams, bytes, isUnpaced } = logged.notes;
-  return loggedEvent(logged, judgement, {
+  return loggedEvent(logged, checkResult, {
     messagesPerPeer: messagesPerPeer ?? mostMulticast(logged.run),
     ...(senders === null ? {} : { senders }),
     ...(datagrams === null || bytes === null ? {} : { traffic: { datagrams, bytes } }),
@@ -117,9 +117,9 @@ function buildProvenance(
 
 /** Returns whether the command produces runs of exactly these orders. */
 function producesSameOrders(command: string, runs: readonly CheckedLog[]): boolean {
-  const runReports = runs.map(({ logged }) => logged.order);
+  const orders = runs.map(({ logged }) => logged.order);
   if (runs.some(({ logged }) => logged.metadata.order !== logged.order)) return false;
   const orderOption = / --order ([\w,-]+)/.exec(command)?.[1];
   return orderOption === undefined ||
-    orderOption.split(",").sort().join() === runReports.sort().join();
+    orderOption.split(",").sort().join() === orders.sort().join();
 }

@@ -64,11 +64,11 @@ export class PeerWaiter {
       if (registered === null) return null;
       const members = this.#filterEligible(registered);
       this.#onMembers(members);
-      const listEligible = performance.now();
-      if (!isFirstPoll && members.length !== count) settledAt = listEligible + SETTLE_MS;
+      const now = performance.now();
+      if (!isFirstPoll && members.length !== count) settledAt = now + SETTLE_MS;
       count = members.length;
       const isSettled = expectedCount !== undefined ||
-        listEligible >= Math.min(settledAt, deadline);
+        now >= Math.min(settledAt, deadline);
       if (count >= (expectedCount ?? 1) && isSettled) {
         this.#terminal.progress("");
         this.#reportExcluded(registered.filter((member) => !members.includes(member)));
@@ -79,7 +79,7 @@ export class PeerWaiter {
         `${count}${expectedCount === undefined ? "" : ` of ${expectedCount}`} registered`,
       );
       if (this.#stop.aborted) return null;
-      if (listEligible >= deadline) {
+      if (now >= deadline) {
         this.#reportTimeout(members);
         return null;
       }

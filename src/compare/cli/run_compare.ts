@@ -206,12 +206,18 @@ class ComparisonServer {
           break;
         }
         const comparedRun = await this.#run(comparison, order, messages, seed);
-        const { judgement, event } = this.#check(comparedRun, order, messages);
+        const { judgement: checkResult, event } = this.#check(comparedRun, order, messages);
         this.#warnIfOutdated(comparedRun, order, comparison);
         const isCutShort = this.#stop.aborted && comparedRun.run.incomplete.size > 0;
         if (isCutShort) interruption = "Interrupted: the last run was cut short";
         try {
-          await savedRuns.add({ order, compared: comparedRun, judgement, event, isCutShort });
+          await savedRuns.add({
+            order,
+            compared: comparedRun,
+            judgement: checkResult,
+            event,
+            isCutShort,
+          });
         } catch (error) { // Report the results even if the logs can't be saved.
           this.#terminal.error(`${order}: ${(error as Error).message}`);
           exitCode = EXIT_FAILURE;
@@ -219,7 +225,7 @@ class ComparisonServer {
         summaries.push(event);
         const problems = comparedRun.problems.map(describeProblem);
         this.#live?.verdict(event, [...isCutShort ? [CUT_SHORT] : [], ...problems]);
-        const outcome = runExitCode(order, comparedRun, judgement);
+        const outcome = runExitCode(order, comparedRun, checkResult);
         this.#runsByOutcome[OUTCOME_BY_EXIT_CODE[outcome] ?? "failed"]++;
         exitCode = Math.max(exitCode, outcome);
       }
@@ -401,7 +407,7 @@ class ComparisonServer {
     const { clockJumpMs, overflowed, paths, busyRates } = comparedRun;
     const senders = this.#countSenders(run.processes);
     const sendersField = senders === run.processes ? {} : { senders };
-    const judgement = withCorruption(checkCompared(order, comparedRun), corrupted);
+    const checkResult = withCorruption(checkCompared(order, comparedRun), corrupted);
     const event = runEvent({
       order,
       peers: run.processes,
@@ -415,7 +421,7 @@ class ComparisonServer {
       paths,
       busyRates,
       measuresRate: this.#options.interval.maxMs === 0,
-    }, judgement);
+    }, checkResult);
     this.#terminal.event({ ...event });
     for (const problem of problems) {
       const { process, name, reason, culprit } = problem;
@@ -433,8 +439,8 @@ class ComparisonServer {
       this.#terminal.print(
         `${order}: nothing can be checked: the run ended before anything was multicast.`,
       );
-    } else explainVerdicts(order, judgement, this.#terminal);
-    return { judgement, event };
+    } else explainVerdicts(order, checkResult, this.#terminal);
+    return { judgement: checkResult, event };
   }
 
   async #quitAll(): Promise<void> {
@@ -462,8 +468,8 @@ function checkCompared(order: Order, { run, digests, latencyOf, ended }: Compare
   return checkRun(run, { order, latencyOf, ended });
 }
 
-function runExitCode(order: Order, { run, problems }: ComparedRun, judgement: RunResult): number {
-  if (firstBroken(promised(order), judgement) !== null) return EXIT_VIOLATED;
+function runExitCode(order: Order, { run, problems }: ComparedRun, checkResult: RunResult): number {
+  if (firstBroken(promised(order), checkResult) !== null) return EXIT_VIOLATED;
   // A planned crash isn't a failure, but at least one process has to finish.
   const noneFinished = run.incomplete.size === run.processes;
   return noneFinished || problems.length > 0 ? EXIT_FAILURE : 0;

@@ -38,13 +38,13 @@ export async function runCompareLogs(
     reportSkipped(loggedRun, terminal);
     const log = checkLoggedRun(loggedRun, check);
     checkedLogs.push(log);
-    const { judgement, event } = log;
+    const { judgement: checkResult, event } = log;
     terminal.event({ ...event });
     const title = runTitle(event);
     if (reportUncheckable(loggedRun, title, terminal)) exitCode = Math.max(exitCode, EXIT_FAILURE);
     else {
-      explainVerdicts(loggedRun.order, judgement, terminal, { title, demanded: check });
-      exitCode = Math.max(exitCode, runExitCode(check ?? promised(loggedRun.order), judgement));
+      explainVerdicts(loggedRun.order, checkResult, terminal, { title, demanded: check });
+      exitCode = Math.max(exitCode, runExitCode(check ?? promised(loggedRun.order), checkResult));
     }
   }
   if (exitCode === EXIT_FAILURE && check === undefined && checkedLogs.some(hasOnlyDeliveries)) {
@@ -69,10 +69,10 @@ function hasOnlyDeliveries({ logged: loggedRun, event }: CheckedLog): boolean {
   return loggedRun.uncheckable === null && event.rounds > 0 && event.messagesPerPeer === 0;
 }
 
-function runExitCode(requiredProperties: readonly Property[], judgement: RunResult): number {
-  if (firstBroken(requiredProperties, judgement) !== null) return EXIT_VIOLATED;
+function runExitCode(requiredProperties: readonly Property[], checkResult: RunResult): number {
+  if (firstBroken(requiredProperties, checkResult) !== null) return EXIT_VIOLATED;
   const isInconclusive = requiredProperties.some((property) =>
-    judgement.verdicts[property].outcome === "inconclusive"
+    checkResult.verdicts[property].outcome === "inconclusive"
   );
   return isInconclusive ? EXIT_FAILURE : 0;
 }

@@ -101,7 +101,7 @@ export class SavedRuns {
   }
 
   async #addToReport(
-    { compared, judgement, event }: CheckedRun,
+    { compared, judgement: checkResult, event }: CheckedRun,
     problems: readonly string[],
   ): Promise<void> {
     const { run, names, latencyOf, regions, delays, trace } = compared;
@@ -110,7 +110,7 @@ export class SavedRuns {
     this.#runReports.push(
       await reportRun({
         event,
-        judgement,
+        judgement: checkResult,
         run,
         names,
         regions,

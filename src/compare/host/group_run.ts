@@ -86,7 +86,7 @@ export class GroupRun {
   readonly #startTemplate: Omit<Start, "process" | "members" | "messages">;
   readonly #maxViewerEvents: number;
   readonly #limits: { processes: number; maxEvents: number };
-  readonly #faultPlayer: FaultPlayer;
+  readonly #faultInjector: FaultPlayer;
   readonly #views: ViewTracker;
   readonly #abortController = new AbortController();
   readonly #completion = Promise.withResolvers<void>();
@@ -146,13 +146,14 @@ export class GroupRun {
       ...(streamedEvents === 0 ? {} : { liveEvents: Math.min(streamedEvents, MAX_LIVE_EVENTS) }),
       silenceMs: MAX_SILENCE_MS,
       run: createRunId(),
+      // `patienceMs` is the wire name of the failure timeout.
       ...(this.#hasViewChanges
         ? { patienceMs: failureTimeoutMs }
         : load.order !== "none" && findOutdated(members) === null
         ? { probes: true }
         : {}),
     };
-    this.#faultPlayer = new FaultPlayer(plan, {
+    this.#faultInjector = new FaultPlayer(plan, {
       crash: (slot) => this.#crash(this.#slots[slot]!.link),
       restart: (slot) => {
         this.#slots[slot]!.open = "planned";
@@ -160,9 +161,9 @@ export class GroupRun {
       },
       stop: (slot, ms) => this.#pause(this.#slots[slot]!.link, ms),
       cut: (parts, ms) => {
-        const liveProcesses = this.#partition(parts, ms);
-        this.faults.cut(liveProcesses, ms);
-        this.#emit({ type: "cut", parts: liveProcesses, ms });
+        const processParts = this.#partition(parts, ms);
+        this.faults.cut(processParts, ms);
+        this.#emit({ type: "cut", parts: processParts, ms });
       },
     });
   }
@@ -187,7 +188,7 @@ export class GroupRun {
       if (this.#hasViewChanges) this.#admitRestarted().catch(this.#completion.reject);
       await this.#completion.promise;
     } finally {
-      this.#faultPlayer.stop();
+      this.#faultInjector.stop();
       this.#scheduleAbort(null);
       clearTimeout(this.#noQuorumTimer);
       clearTimeout(timer);
@@ -239,13 +240,13 @@ export class GroupRun {
       }
       return this.#completion.resolve();
     }
-    const liveProcesses = this.links.filter(({ isGone }) => !isGone);
-    if (liveProcesses.every(({ isReady }) => isReady)) this.#faultPlayer.start();
+    const liveLinks = this.links.filter(({ isGone }) => !isGone);
+    if (liveLinks.every(({ isReady }) => isReady)) this.#faultInjector.start();
     if (this.#hasViewChanges) {
-      this.#reportNoQuorum(liveProcesses);
-      if (this.#peersAwaitStop && this.#hasRecovered(liveProcesses)) {
+      this.#reportNoQuorum(liveLinks);
+      if (this.#peersAwaitStop && this.#hasRecovered(liveLinks)) {
         this.#peersAwaitStop = false;
-        for (const link of liveProcesses) link.send({ type: "stop" });
+        for (const link of liveLinks) link.send({ type: "stop" });
       }
     }
     this.#scheduleAbort(this.#gracePeriod());
@@ -278,16 +279,17 @@ export class GroupRun {
   }
 
   #emit(event: GroupRunEvent): void {
-    this.#observer.onEvent?.(event, Math.max(0, this.#faultPlayer.elapsedMs));
+    this.#observer.onEvent?.(event, Math.max(0, this.#faultInjector.elapsedMs));
   }
 
   // --- ending the run
 
   /** Returns whether the group has recovered from all planned faults. */
-  #hasRecovered(liveProcesses: readonly PeerLink[]): boolean {
-    return this.#faultPlayer.elapsedMs >= plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
+  #hasRecovered(liveLinks: readonly PeerLink[]): boolean {
+    return this.#faultInjector.elapsedMs >=
+        plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
       this.#slots.every(({ open }) => open !== "planned") &&
-      liveProcesses.every((link) =>
+      liveLinks.every((link) =>
         link.isReady && !this.isExcluded(link) && link.blockedBy.length === 0
       );
   }
@@ -296,7 +298,7 @@ export class GroupRun {
   #gracePeriod(): Millis | null {
     if (!this.#hasViewChanges) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
     if (this.#hasLostQuorum) return GRACE_MS;
-    if (this.#faultPlayer.isActive || this.#slots.some(({ open }) => open === "planned")) {
+    if (this.#faultInjector.isActive || this.#slots.some(({ open }) => open === "planned")) {
       return null;
     }
     const activeMembers = this.links.filter((link) => link.isActive && !this.isExcluded(link));
@@ -386,10 +388,8 @@ export class GroupRun {
   }
 
   /** Reports the processes that have no quorum. */
-  #reportNoQuorum(liveProcesses: readonly PeerLink[]): void {
-    const blocked = liveProcesses.filter(({ isActive, blockedBy }) =>
-      isActive && blockedBy.length > 0
-    );
+  #reportNoQuorum(liveLinks: readonly PeerLink[]): void {
+    const blocked = liveLinks.filter(({ isActive, blockedBy }) => isActive && blockedBy.length > 0);
     const key = blocked.map(({ process }) => process).join();
     if (key === this.#lastNoQuorumKey) return;
     this.#lastNoQuorumKey = key;
@@ -467,7 +467,7 @@ export class GroupRun {
     this.#observer.viewer?.onReturned(link.process, previousLink.process, newContact.member);
     this.#emit({ type: "restart", process: link.process, formerly: previousLink.process });
     this.#startProcess(slot, { joins: true });
-    for (const { parts, ms } of this.#faultPlayer.cuts) this.#partition(parts, ms);
+    for (const { parts, ms } of this.#faultInjector.cuts) this.#partition(parts, ms);
   }
 }
 

@@ -29,7 +29,7 @@ export class LiveFeed {
   readonly #feedId = crypto.randomUUID().slice(0, 8);
   /** Indexed by ID; null for withdrawn messages. */
   readonly #messages: (Uint8Array<ArrayBuffer> | null)[] = [];
-  readonly #readerCount = new Set<Reader>();
+  readonly #readers = new Set<Reader>();
   readonly #firstReader = Promise.withResolvers<void>();
   /** Resolves when a message is published, a reader joins or leaves, or the feed ends. */
   #changed = Promise.withResolvers<void>();
@@ -40,7 +40,7 @@ export class LiveFeed {
   }
 
   get readers(): number {
-    return this.#readerCount.size;
+    return this.#readers.size;
   }
 
   /** Resolves when the first reader connects; it may have left since. */
@@ -83,7 +83,7 @@ export class LiveFeed {
       rest: new TextEncoder().encode(`retry: ${RECONNECT_DELAY_MS}\n\n`),
       stall: undefined,
     };
-    this.#readerCount.add(reader);
+    this.#readers.add(reader);
     this.#firstReader.resolve();
     this.#wakeWaiters();
     return new ReadableStream({
@@ -95,7 +95,7 @@ export class LiveFeed {
   /** Called when the reader has consumed its previous chunk. */
   async #pull(reader: Reader, controller: ReadableStreamDefaultController): Promise<void> {
     clearTimeout(reader.stall);
-    while (this.#readerCount.has(reader) && !this.#loadNextMessage(reader)) {
+    while (this.#readers.has(reader) && !this.#loadNextMessage(reader)) {
       if (this.#hasEnded) {
         this.#removeReader(reader);
         controller.close();
@@ -103,7 +103,7 @@ export class LiveFeed {
       }
       await this.#changed.promise;
     }
-    if (!this.#readerCount.has(reader)) return;
+    if (!this.#readers.has(reader)) return;
     controller.enqueue(reader.rest.slice(0, CHUNK_BYTES));
     reader.rest = reader.rest.subarray(CHUNK_BYTES);
     reader.stall = setTimeout(() => {
@@ -124,7 +124,7 @@ export class LiveFeed {
   }
 
   #removeReader(reader: Reader): void {
-    if (!this.#readerCount.delete(reader)) return;
+    if (!this.#readers.delete(reader)) return;
     clearTimeout(reader.stall);
     this.#wakeWaiters();
   }

@@ -111,11 +111,11 @@ class InventoryLab {
   }
 
   /** Returns the exit code. */
-  async run(givenOptions: Inventory, executables: Executables): Promise<number> {
+  async run(givenInventory: Inventory, executables: Executables): Promise<number> {
     const { labHosts, supervised: supervisedHosts, processes, signals } = this.#context;
     const { live } = this.#options;
     await labHosts.open();
-    const inventory = await resolveAliases(givenOptions, labHosts);
+    const inventory = await resolveAliases(givenInventory, labHosts);
     const { hosts, compare } = inventory;
     await labHosts.prepare(
       hosts,

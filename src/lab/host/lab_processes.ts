@@ -25,7 +25,7 @@ const DRAIN_TIMEOUT_MS: Millis = 30_000;
 /** Exit codes of crashed processes: SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGKILL and SIGSEGV. */
 const CRASH_EXIT_CODES: ReadonlySet<number> = new Set([132, 133, 134, 135, 137, 139]);
 
-export type Received = "nothing" | "a part" | "all";
+export type Received = "nothing" | "partial" | "all";
 
 /** Reads the output of a process, and calls `onActivity` whenever data arrives. */
 export type OutputReader = (
@@ -157,7 +157,7 @@ export class LabProcesses {
     }
     const failure = await launcher.failure(code, errorOutput);
     if (failure !== null) throw new Error(failure);
-    if (received === "a part") throw new Error("its output is incomplete");
+    if (received === "partial") throw new Error("its output is incomplete");
     const hadNoOutput = received === "nothing" && !signal.aborted;
     // If mpcomm exited normally, ignore any messages from the remote shell.
     if (hadNoOutput || CRASH_EXIT_CODES.has(code)) {

@@ -514,9 +514,9 @@ export class Registration {
     const { timeoutMs = 5000, authenticator } = this.#options;
     const { id } = this.#registrant;
     const view = this.#view;
-    const reportView: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
+    const viewReport: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
     const options = { timeoutMs, authenticator, signal: this.#abortController.signal };
-    const reply = await askManager(this.#manager, { ...request, ...reportView }, options);
+    const reply = await askManager(this.#manager, { ...request, ...viewReport }, options);
     if (!this.#isInView && this.#view === view) this.#view = null;
     return reply;
   }

@@ -20,6 +20,7 @@
 
 import type { Address } from "../../base/address.ts";
 import type { Millis } from "../../base/process.ts";
+import { sumBy } from "../../base/sum.ts";
 import {
   GroupRecord,
   hasTakenAddress,
@@ -256,7 +257,7 @@ export class Registry<R extends Registrant> {
 
   /** The total number of processes that `lostIn` lists for all groups. */
   get lostInGroups(): number {
-    return [...this.#groups.values()].reduce((count, { lost }) => count + lost.length, 0);
+    return sumBy(this.#groups.values(), ({ lost }) => lost.length);
   }
 
   /** Whether a program group with this name has ever reported a view. */

@@ -124,8 +124,15 @@ export function simulationNotes(
   selected: SelectedRun,
 ): Omit<
   RunNotes,
-  | ("senders" | "isUnpaced" | "clockJumpMs" | "overflowed" | "paths" | "busyRates")
-  | ("corrupted" | "ended" | "problems")
+  | "senders"
+  | "isUnpaced"
+  | "clockJumpMs"
+  | "overflowed"
+  | "paths"
+  | "busyRates"
+  | "corrupted"
+  | "ended"
+  | "problems"
 > {
   const { run: { options, result }, plan, command } = selected;
   const { processes, messages } = options;

@@ -19,9 +19,9 @@ export const command: Command<SimulateOrderOptions> = {
   examples: {
     "simulate order --swarm --runs 1000": "a thousand groups, loads and networks",
     "simulate order --order none --swarm --runs 100": "what goes wrong without an order",
-    "simulate order --bug no-tie-break --shrink": "a planted bug being caught",
+    "simulate order --bug no-tie-break --shrink": "see a bug being caught",
     "simulate order --peers 5 --messages 200 --loss 20% --partitions 3 --seed 7":
-      "one group on a very bad network",
+      "one group on a terrible network",
     "simulate order --peers 5 --messages 200 --crash 2@1s --restart 2@2s": "a crash and a restart",
     "simulate order --topology aws-2020 --peers 9 --pauses 5 --history logs":
       "around the world, keeping the logs",

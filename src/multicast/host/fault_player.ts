@@ -72,14 +72,14 @@ export class FaultPlayer {
   start(): void {
     if (this.#startedAt < Infinity) return;
     this.#startedAt = performance.now();
-    const { crashes, restarts, stops, cuts: activeCuts } = this.#plan;
+    const { crashes, restarts, stops, cuts } = this.#plan;
     const targets = this.#targets;
     for (const { process, atMs } of crashes) this.#schedule(atMs, () => targets.crash(process));
     for (const { process, atMs } of restarts) this.#schedule(atMs, () => targets.restart(process));
     for (const { process, fromMs, untilMs } of stops) {
       this.#schedule(fromMs, () => targets.stop(process, untilMs - fromMs));
     }
-    for (const { parts, fromMs, untilMs } of activeCuts) {
+    for (const { parts, fromMs, untilMs } of cuts) {
       this.#schedule(fromMs, () => targets.cut(parts, untilMs - fromMs));
     }
   }

@@ -15,7 +15,7 @@ Deno.test("all but commands and empty lines is text, as it stands", () => {
   for (const [line, text] of Object.entries(texts)) {
     assert.deepEqual(parseChatInput(line), { type: "text", text }, line);
   }
-  for (const line of ["", " ", "\t"]) assert.deepEqual(parseChatInput(line), { type: "nothing" });
+  for (const line of ["", " ", "\t"]) assert.deepEqual(parseChatInput(line), { type: "empty" });
 });
 
 Deno.test("each command is read, with blanks around it or not", () => {
@@ -32,11 +32,11 @@ Deno.test("an unknown command is refused in one line that helps", () => {
     "/usr/bin/env is full":
       'no command "/usr/bin/env" (/help lists the commands; to begin a line with /, type //); not sent',
     "/": 'no command "/" (/help lists the commands; to begin a line with /, type //); not sent',
-    "/quit now": "/quit takes nothing after it; not sent",
+    "/quit now": "/quit takes no arguments; not sent",
     "/constructor":
       'no command "/constructor" (/help lists the commands; to begin a line with /, type //); not sent',
   };
   for (const [line, reason] of Object.entries(reasons)) {
-    assert.deepEqual(parseChatInput(line), { type: "mistake", reason }, line);
+    assert.deepEqual(parseChatInput(line), { type: "invalid", reason }, line);
   }
 });

@@ -207,7 +207,7 @@ Deno.test("a user is notified that early lines are queued, and can quit immediat
   for (const line of ["hello", "/who"]) stage.session.type(line);
   assert.equal(
     stage.streams.err,
-    "The line will be sent when the chat begins\nalice (you)\n",
+    "The line will be sent when the chat starts\nalice (you)\n",
   );
   stage.session.type("/quit");
   assert.ok(await isSettled(stage.session.quit));
@@ -226,6 +226,6 @@ Deno.test("a line that is too long is refused as a whole", () => {
   assert.equal(stage.said.length, said.length);
   assert.equal(
     stage.streams.err,
-    "m: warning: a line has at most 65536 bytes; not sent\n".repeat(2),
+    "m: warning: a line must not exceed 65536 bytes; not sent\n".repeat(2),
   );
 });

@@ -8,7 +8,7 @@ import { Chats, delivered, inViewOf } from "./chats.ts";
 const person = new Onlooker(TIMES);
 
 /** What is said where the others take their time for a goodbye. */
-const LATE = "\nHH:MM:SS * The others haven't answered yet; press Ctrl-C to quit at once";
+const LATE = "\nHH:MM:SS * The others haven't answered yet; press Ctrl-C to quit immediately";
 
 ioTest("on a terminal, incoming lines don't disturb the line being typed", {
   ignore: !await hasTerminal(),

@@ -144,12 +144,12 @@ ioTest("an address that can't be had, or that has no page, is refused", async ()
   for (const command of [["lab"], ["compare", "--manager", "127.0.0.1:1"]]) {
     const without = await runHere([...command, "--live-listen", "127.0.0.1:0"]);
     const name = `mpcomm ${command[0]}`;
-    assertRefused(without, 2, `${name}: --live-listen: there is no page without --live`);
+    assertRefused(without, 2, `${name}: --live-listen: requires --live`);
     const uncounted = await runHere([...command, "--live", "--warm-up", "1"]);
     assertRefused(
       uncounted,
       2,
-      `${name}: --warm-up: with --live, each run is shown, so all of them count`,
+      `${name}: --warm-up: can't be combined with --live, which shows every run`,
     );
   }
 });

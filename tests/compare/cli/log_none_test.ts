@@ -145,8 +145,8 @@ const digest = {
 
 for (
   const [what, more, complaint] of [
-    ["knows no digests", {}, "there is no digest; is the peer old?"],
-    ["has the digest of another group", { digest }, "the digest is of another group"],
+    ["knows no digests", {}, "missing digest; is the peer outdated?"],
+    ["has the digest of another group", { digest }, "the digest belongs to another group"],
     [
       "has a digest that can't be",
       { digest: { ...digest, senders: [{ ...counts, skips: 1 }] } },

@@ -20,7 +20,7 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   "a long queue": { queueBytes: 1_000_000 },
   "a path around the world": { delayMs: 125 },
   "a slow path": { bytesPerSecond: 250_000 },
-  "a slow path next door": { bytesPerSecond: 750_000, delayMs: 1.5 },
+  "a slow path nearby": { bytesPerSecond: 750_000, delayMs: 1.5 },
   "a fast path": { bytesPerSecond: 12_500_000, durationMs: 10_000 },
   "three processes": { processes: 3 },
   "short messages": { payloadBytes: 64, bytesPerSecond: 250_000 },
@@ -33,20 +33,20 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   "TCP": BESIDE_TCP,
   "TCP with a long queue": { ...BESIDE_TCP, queueBytes: 200_000 },
   "TCP with a very long queue": { ...BESIDE_TCP, queueBytes: 400_000 },
-  "TCP next door": { ...BESIDE_TCP, bytesPerSecond: 1_500_000, delayMs: 2 },
+  "TCP nearby": { ...BESIDE_TCP, bytesPerSecond: 1_500_000, delayMs: 2 },
   "another group on a lossy path": {
     beside: "group",
     bytesPerSecond: 3_125_000,
     delayMs: 6,
     faults: { ...LOSSY, lossRate: 0.007 },
   },
-  "a fast path next door, and three processes": {
+  "a fast path nearby, and three processes": {
     processes: 3,
     bytesPerSecond: 7_500_000,
     delayMs: 2,
     durationMs: 10_000,
   },
-  "a slow receiver next door": { bytesPerSecond: 3_375_000, delayMs: 1, busyMs: 1.8 },
+  "a slow receiver nearby": { bytesPerSecond: 3_375_000, delayMs: 1, busyMs: 1.8 },
   "a cut of 10 s on a long path, and three processes": {
     processes: 3,
     bytesPerSecond: 7_500_000,
@@ -58,7 +58,7 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
 
 /** Where something is still wrong. */
 const UNMENDED: ReadonlySet<string> = new Set([
-  "a slow receiver next door",
+  "a slow receiver nearby",
 ]);
 
 function judge(run: PathOptions) {
@@ -87,8 +87,8 @@ Deno.test("retransmissions to many receivers barely slow new messages", () => {
   assert.ok(used > 0.7, `${used}`);
 });
 
-Deno.test("a slow receiver next door isn't buried", () => {
-  const slow = PATHS["a slow receiver next door"]!;
+Deno.test("a slow receiver nearby isn't overrun", () => {
+  const slow = PATHS["a slow receiver nearby"]!;
   const { dropped } = simulatePath({ ...PLAIN_PATH, seed: 1, ...slow }).measures;
   assert.ok(dropped < 0.05, `${dropped}`);
 });

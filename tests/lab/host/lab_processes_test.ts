@@ -45,7 +45,7 @@ ioTest(
     const cases: readonly (readonly [string, Received, string])[] = [
       [`${NOISY} exit 1`, "nothing", "disks are full"],
       ["exit 1", "nothing", "mpcomm compare ended with exit code 1"],
-      ["exit 0", "a part", "its output is incomplete"],
+      ["exit 0", "partial", "its output is incomplete"],
       [`${NOISY} exit 255`, "all", "ssh: disks are full"],
       ["kill -KILL $$", "all", "mpcomm compare ended with exit code 137"],
     ];

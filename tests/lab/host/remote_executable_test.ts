@@ -11,7 +11,7 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** A host whose scripts run on this machine. */
 const HOST = {
-  trouble: null,
+  closeReason: null,
   // deno-lint-ignore require-await
   async run(script: string, input?: { bytes: Uint8Array }) {
     return execFileSync("sh", ["-c", script], { input: input?.bytes, stdio: "pipe" }).toString();

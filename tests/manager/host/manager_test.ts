@@ -399,7 +399,7 @@ ioTest("garbage, silence and partial requests at the manager's port are harmless
     encodeFrame([1, 2, 3]),
     new Uint8Array(5000).fill(0xc1),
   ];
-  const strangers = await Promise.all(inputs.map(async (bytes) => {
+  const malformedClients = await Promise.all(inputs.map(async (bytes) => {
     const conn = await Deno.connect({ hostname, port });
     if (bytes.length > 0) await conn.write(bytes);
     return conn;
@@ -407,7 +407,7 @@ ioTest("garbage, silence and partial requests at the manager's port are harmless
   const registration = await Registration.open(manager.address, registrant("ada", 1000));
   assert.deepEqual(await names(manager.address), ["ada"]);
   // All of them get closed, those that stall by the deadline.
-  for (const conn of strangers) await new Response(conn.readable).bytes().catch(() => {});
+  for (const conn of malformedClients) await new Response(conn.readable).bytes().catch(() => {});
   assert.equal(manager.counters.failed, 0);
   await registration.close();
   await manager.close();

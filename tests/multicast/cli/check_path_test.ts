@@ -28,7 +28,7 @@ const GOOD: PathMeasures = {
 };
 
 /** What a process says, if it isn't the same. */
-const told = (more: Partial<PathState>) => ({ estimate: { ...GOOD.estimate!, ...more } });
+const reported = (more: Partial<PathState>) => ({ estimate: { ...GOOD.estimate!, ...more } });
 
 /** What is said of a group on a path of 50 Mbit/s, with a round trip of 40 ms. */
 function judge(options: Partial<PathOptions>, measures: Partial<PathMeasures>): string[] {
@@ -58,7 +58,7 @@ Deno.test("the rate has to be found, unless too much is lost by nature", () => {
   assert.deepEqual(judge({}, { reachedMs: 1500 }), [
     "start: the rate was reached after 1.5s, not within 1s",
   ]);
-  const far = { reachedMs: 1500, ...told({ roundTripMs: 200 }) };
+  const far = { reachedMs: 1500, ...reported({ roundTripMs: 200 }) };
   assert.deepEqual(judge({ delayMs: 100 }, far), [], "fifteen round trips");
 });
 
@@ -75,7 +75,7 @@ Deno.test("the queue has to be short, unless others fill it", () => {
   const long = { queueMs: { median: 20, p99: 30 } };
   const complaint = "queue: half of the time, datagrams had to wait for 20ms or longer, not 10ms";
   assert.deepEqual(judge({}, long), [complaint]);
-  const far = { ...long, ...told({ roundTripMs: 100 }) };
+  const far = { ...long, ...reported({ roundTripMs: 100 }) };
   assert.deepEqual(judge({ delayMs: 50 }, far), [], "a quarter of the round trip");
   assert.deepEqual(judge({ bytesPerSecond: 250_000 }, long), [], "a few packets");
   assert.deepEqual(judge({ jitterMs: 5 }, long), []);
@@ -116,7 +116,7 @@ Deno.test("a group must report its path accurately", () => {
     [{ limitedBy: "sender" }, "the sender limits it, though it sends all it may"],
   ];
   for (const [wrong, words] of cases) {
-    assert.deepEqual(judge({}, told(wrong)), [
+    assert.deepEqual(judge({}, reported(wrong)), [
       `status: the group misreports its path: ${words}`,
     ]);
   }

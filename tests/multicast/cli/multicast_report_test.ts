@@ -70,12 +70,12 @@ Deno.test("the title describes runs that are alike, and counts others", async ()
 Deno.test("of many processes that have something the matter, five are named", async () => {
   const six = [0, 1, 2, 3, 4, 5];
   const run = runOf(["m1 d0:1", ...six.map(() => "r0:1 d0:1")], six.map((process) => process + 1));
-  const [, story] = await reportOn(run, six.map((process) => `process ${process} is gone`));
-  assert.equal(story.filter((sentence) => sentence.endsWith(" is gone.")).length, 5);
+  const [, summary] = await reportOn(run, six.map((process) => `process ${process} is gone`));
+  assert.equal(summary.filter((sentence) => sentence.endsWith(" is gone.")).length, 5);
   const incomplete = (sentences: string[]) =>
     sentences.find((sentence) => /only partly known/.test(sentence));
   assert.match(
-    incomplete(story)!,
+    incomplete(summary)!,
     /what p1, p2, p3, p4, p5 and 1 others? did is only partly known: they /,
   );
   const five = runOf(["m1 d0:1", ...six.map(() => "r0:1 d0:1")], [1, 2, 3, 4, 5]);
@@ -109,8 +109,8 @@ Deno.test("the report of an interrupted run says so, and doesn't summarize it as
   const kept = runOf(["m1+1 d0:1+2", "r0:1+3 d0:1+3"]);
   const [first, [same]] = await reportOn(kept);
   assert.match(same!, /^With lamport, both processes delivered/);
-  const [cut, story] = await reportOn(kept, [CUT_SHORT]);
-  assert.deepEqual(story, [cutShort]);
+  const [cut, summary] = await reportOn(kept, [CUT_SHORT]);
+  assert.deepEqual(summary, [cutShort]);
   assert.deepEqual(multicastReport([first, cut], MADE).summary, [same, cutShort]);
   // That a promise was broken is true all the same.
   const broken = runOf(["m1+1 d0:1+2 r1:1+3 d1:1+3", "m1+1 d1:1+2 r0:1+3 d0:1+3"]);
@@ -127,7 +127,7 @@ Deno.test("only crashes without a following view change are reported separately"
   const left = [{ process: 0, why: "ended" }] as const;
   run.journals.get(1)!.view({ ...view, after: 0, number: 1, members: [0, 1], left: [] });
   run.journals.get(1)!.view({ ...view, after: 2, number: 2, members: [1], left });
-  const [, story] = await reportOn(run, [], {
+  const [, summary] = await reportOn(run, [], {
     flights: [],
     left: 0,
     healedAt: null,
@@ -135,11 +135,11 @@ Deno.test("only crashes without a following view change are reported separately"
       return { kind: "crash", process, links: [], at: 5 + 6 * process, end: null };
     }),
   });
-  assert.deepEqual(story.slice(-2), [
+  assert.deepEqual(summary.slice(-2), [
     "lamport: p1 crashed after 10.0 ms.",
     "lamport: no process is known to have finished the run.",
   ]);
-  assert.match(story.join(), /process 0 crashed/);
+  assert.match(summary.join(), /process 0 crashed/);
 });
 
 Deno.test("a crash that blocked all processes is reported, and missing messages aren't a disagreement", async () => {
@@ -151,9 +151,9 @@ Deno.test("a crash that blocked all processes is reported, and missing messages 
     healedAt: null,
     faults: [{ kind: "crash", at, ...links }],
   });
-  const [{ event }, story] = await reportOn(run, [], trace(17));
+  const [{ event }, summary] = await reportOn(run, [], trace(17));
   assert.ok(event.lost! > 0 && event.roundsOutOfOrder! > 0);
-  assert.deepEqual(story, [
+  assert.deepEqual(summary, [
     "lamport: p1 crashed after 7.0 ms.",
     "lamport: no process is known to have finished the run, because the others waited for those that had crashed.",
     "0:2 is message 2 of process 0.",

@@ -99,13 +99,14 @@ export async function checkHosts(
   const problems = new Map(Array.from(prepareErrors, ([host, problem]) => [host, [problem]]));
   await Promise.all(hosts.map(async (host) => {
     const { ssh } = installed.get(host)!;
-    const probeResult = await inspect(host, ssh).catch((
-      { message },
-    ) => (inspectErrors.set(host, message), null));
-    deployed.set(host, probeResult);
-    problems.set(host, await checkResources(host, ssh, probeResult !== null));
+    const state = await inspect(host, ssh).catch(({ message }) => {
+      inspectErrors.set(host, message);
+      return null;
+    });
+    deployed.set(host, state);
+    problems.set(host, await checkResources(host, ssh, state !== null));
   }));
-  const { hosts: probeResult, paths } = await probeHosts(
+  const { hosts: probeResults, paths } = await probeHosts(
     inventory,
     installed,
     labHosts.stop,
@@ -114,18 +115,20 @@ export async function checkHosts(
   );
   if (labHosts.stop.aborted) return EXIT_FAILURE;
   await Promise.all(hosts.map(async (host, i) => {
-    const probed = probeResult[i]!;
+    const probeResult = probeResults[i]!;
     const { ssh, launcher } = installed.get(host)!;
     const hostProblems = problems.get(host)!;
     // The error from `inspect` already explains why the ports are in use.
     if (inspectErrors.has(host)) hostProblems.push(inspectErrors.get(host)!);
-    else hostProblems.push(...await findPortConflicts(hosts, i, probed, ssh, deployed.get(host)));
-    if (probed.error === null) return;
+    else {hostProblems.push(
+        ...await findPortConflicts(hosts, i, probeResult, ssh, deployed.get(host)),
+      );}
+    if (probeResult.error === null) return;
     const problem = await verifyExecutable(ssh, launcher).then(
       () => null,
       ({ message }) => message,
     );
-    hostProblems.push(problem ?? `its mpcomm can't probe the network: ${probed.error}`);
+    hostProblems.push(problem ?? `its mpcomm can't probe the network: ${probeResult.error}`);
   }));
   const faults = findFaults(hosts, paths);
   const faultyHosts = new Set(
@@ -137,9 +140,9 @@ export async function checkHosts(
       terminal.result(`${host.host}: ${terminal.red(text)}`);
     }
     if (problems.get(host)!.length > 0 || faultyHosts.has(host)) continue;
-    const probed = probeResult[hosts.indexOf(host)]!;
-    const notes = hostNotes(host, probed, deployed.get(host));
-    const clockMs = Math.round(probed.clockMs);
+    const probeResult = probeResults[hosts.indexOf(host)]!;
+    const notes = hostNotes(host, probeResult, deployed.get(host));
+    const clockMs = Math.round(probeResult.clockMs);
     terminal.event({ event: "ready", host: host.host, clockMs, notes });
     terminal.result([`${host.host}: ready`, ...notes].join("; "));
   }

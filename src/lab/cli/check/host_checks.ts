@@ -28,9 +28,8 @@ export async function checkResources(
     const availableBytes = await freeBytes(ssh, ssh.home);
     const neededBytes = isDeployed ? LOG_BYTES : LOG_BYTES + EXECUTABLE_BYTES;
     if (availableBytes !== null && availableBytes < neededBytes) {
-      const [freeMb, neededMb] = [availableBytes, neededBytes].map((bytes) =>
-        Math.floor(bytes / BYTES_PER_MB)
-      );
+      const freeMb = Math.floor(availableBytes / BYTES_PER_MB);
+      const neededMb = Math.floor(neededBytes / BYTES_PER_MB);
       problems.push(
         `only ${freeMb} MB are free in ${ssh.home}: an experiment needs up to ${neededMb} MB`,
       );

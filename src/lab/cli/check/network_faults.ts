@@ -97,9 +97,10 @@ export function findFaults(
     }
   }
   return Array.from(groups.values(), ({ fault, path, isAll: isFromAllSources, ...group }) => {
-    const [from, to] = [group.from, group.to].map((ids) => Array.from(ids, (id) => hosts[id]!));
+    const from = Array.from(group.from, (index) => hosts[index]!);
+    const to = Array.from(group.to, (index) => hosts[index]!);
     const { transport, address: { port } } = path;
-    const details = { fault, transport, port, from: from!, to: to! };
+    const details = { fault, transport, port, from, to };
     return { ...details, text: describeFault(details, isFromAllSources) };
   });
 }

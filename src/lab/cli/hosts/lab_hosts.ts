@@ -196,7 +196,7 @@ async function install(
 ): Promise<void> {
   const wasInstalled = await isThere(ssh, executable, launcher);
   if (!wasInstalled && !await installFromCache(ssh, executable, launcher)) {
-    reportProgress({ allBytes: executable.bytes.length });
+    reportProgress({ totalBytes: executable.bytes.length });
     await uploadExecutable(ssh, executable, launcher, (sentBytes) => reportProgress({ sentBytes }));
   }
   reportProgress({ ready: 1 });
@@ -205,16 +205,16 @@ async function install(
 
 /** Shows the progress of all hosts on one line. Each call adds to the totals. */
 function createProgressReporter(hostCount: number, terminal: Terminal) {
-  const totals = { ready: 0, sentBytes: 0, allBytes: 0 };
+  const totals = { ready: 0, sentBytes: 0, totalBytes: 0 };
   return (increment: Partial<typeof totals>) => {
-    for (const key of ["ready", "sentBytes", "allBytes"] as const) {
+    for (const key of ["ready", "sentBytes", "totalBytes"] as const) {
       totals[key] += increment[key] ?? 0;
     }
     const ready = `${totals.ready} of ${hostCount} hosts have mpcomm`;
-    const [sentMb, totalMb] = [totals.sentBytes, totals.allBytes]
-      .map((bytes) => (bytes / BYTES_PER_MB).toFixed(1));
+    const sentMb = (totals.sentBytes / BYTES_PER_MB).toFixed(1);
+    const totalMb = (totals.totalBytes / BYTES_PER_MB).toFixed(1);
     terminal.progress(
-      totals.allBytes === 0
+      totals.totalBytes === 0
         ? `Connecting: ${ready}`
         : `Copying: ${sentMb} of ${totalMb} MB; ${ready}`,
     );

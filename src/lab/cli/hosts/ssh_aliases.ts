@@ -51,8 +51,9 @@ export async function resolveAliases(inventory: Inventory, labHosts: LabHosts): 
   const resolvedHosts = new Map(inventory.hosts.map((host) => {
     const name = unresolvedAliases.has(host.peer.host) ? hostNames.get(host) : undefined;
     if (name === undefined) return [host, host];
-    const [peer, manager] = [host.peer, host.manager].map(({ port }) => ({ host: name, port }));
-    return [host, { ...host, peer: peer!, manager: manager! }];
+    const peer = { host: name, port: host.peer.port };
+    const manager = { host: name, port: host.manager.port };
+    return [host, { ...host, peer, manager }];
   }));
   return {
     ...inventory,

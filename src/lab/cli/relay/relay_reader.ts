@@ -40,7 +40,7 @@ export async function readRelay(
       await reader.handleFrame(frame);
     }
   }
-  return decoder.isAtBoundary ? received : "a part";
+  return decoder.isAtBoundary ? received : "partial";
 }
 
 class RelayReader {
@@ -65,6 +65,7 @@ class RelayReader {
 
   async #handleMessage({ type, name }: Readonly<Record<string, unknown>>): Promise<void> {
     const { files, onStartSignal, onLive } = this.#targets;
+    // `ring` is the relay format's name for the start signal.
     if (type === "ring") onStartSignal();
     else if (type === "live") await onLive();
     else if (type === "file") await files.begin(String(name));

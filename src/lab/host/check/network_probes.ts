@@ -213,9 +213,9 @@ class HostProbe {
       if (!this.#isStopping) this.#error = "it has exited";
       this.#onUpdate({});
     });
-    let stop = "it exited immediately";
+    let fallbackReason = "it exited immediately";
     const timer = setTimeout(() => {
-      stop = `it hasn't answered for ${OUTPUT_TIMEOUT_MS / 1000} s`;
+      fallbackReason = `it hasn't answered for ${OUTPUT_TIMEOUT_MS / 1000} s`;
       ready.resolve(false);
     }, OUTPUT_TIMEOUT_MS);
     await this.#send(plan);
@@ -230,7 +230,7 @@ class HostProbe {
       : code === 0
       ? null
       : lastLine(output);
-    this.#error = await this.#launcher.failure(code, output) ?? reason ?? stop;
+    this.#error = await this.#launcher.failure(code, output) ?? reason ?? fallbackReason;
   }
 
   #handleUpdate(update: PathUpdate): void {

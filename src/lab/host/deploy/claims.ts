@@ -78,7 +78,7 @@ claims() {
       s/.*mpcomm"* .* --manager \\([^ ]*\\) .*/- - ${UNKNOWN_OWNER} (manager \\1)/p'
   fi
 }
-# Sets $ours if the inventory claims the process of role $1, and $who to who else does.
+# Sets $ours if the inventory claims the process of role $1, and $who to the other owners.
 read_claims() {
   ours='' who='' since=''
   { read -r since <"run/$1.since"; } 2>/dev/null

@@ -17,7 +17,7 @@ export const SHELL_LIBRARY = `${DETACH}${SECURE_FOLDER}
 umask 077
 die() { echo "$1" >&2; exit 1; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
-# Writes the line $2 to the file $1. Unlike some shells, cat says that the disk is full.
+# Writes the line $2 to the file $1. Unlike some shells, cat reports a full disk.
 put() { printf '%s\\n' "$2" | cat >"$1" || exit 1; }
 # Prints the IDs of the processes that have a file in the folder on their command line.
 processes() {
@@ -28,16 +28,16 @@ runs() {
   { read -r pid <"run/$1.pid"; } 2>/dev/null || return 1
   case $(ps -ww -o args= -p "$pid" 2>/dev/null) in
     *"$PWD/run/$1.sh"*) ;;
-    *"$PWD/"*" $1 "*) ;; # What the deploy.sh of b6ae84b has started has no shell.
+    *"$PWD/"*" $1 "*) ;; # The deploy.sh of release b6ae84b starts processes without a shell.
     *) return 1 ;;
   esac
 }
-# Gives a run an exit code if it ended without one, and says why.
+# Gives a run an exit code if it ended without one, and logs the reason.
 conclude() {
   mv out/code.new out/code 2>/dev/null || return
   echo 'the run was killed, or the host was started again' >>out/stderr.txt
 }
-# Ends the processes that "processes" finds; kills them with their groups if they ignore SIGTERM.
+# Stops the processes that "processes" finds; kills them with their groups if they ignore SIGTERM.
 stop() {
   for signal in TERM KILL; do
     for pid in $(processes "$1"); do
@@ -48,7 +48,7 @@ stop() {
     while [ "$naps" -lt 50 ] && [ -n "$(processes "$1")" ]; do nap; naps=$((naps + 1)); done
   done
 }
-# Ends the process of role $1.
+# Stops the process of role $1.
 stop_role() {
   stop "run/$1.sh"
   naps=0
@@ -76,8 +76,8 @@ launch() {
     naps=$((naps + 1))
   done
 }
-# Reads the secret for the process of role $1, a line of the input that is empty without one. Sets $renewed if
-# the file of the process has another. No command gets it as an argument.
+# Reads the secret of role $1 from stdin; an empty line means none. Sets $renewed if the stored
+# secret differs. The secret never appears on a command line.
 read_secret() {
   IFS= read -r secret || die 'the input is incomplete'
   renewed=
@@ -162,5 +162,5 @@ while :; do
   [ "$over" != 0 ] || exit "$(cat out/code)"
   kill -0 $pid 2>/dev/null || [ -f out/code ] || conclude || [ -f out/code ] || exit 1
   sleep 1
-  kill -0 "$PPID" 2>/dev/null || exit 1 # Nobody is connected any more.
+  kill -0 "$PPID" 2>/dev/null || exit 1 # The connection is gone.
 done`;

@@ -59,12 +59,12 @@ while [ "$quiet" -lt "$1" ] && read -r word number input <&3; do
   case $word in
   tick)
     quiet=$((quiet + 1))
-    [ -p ask ] || break ;; # Somebody has removed the folder.
+    [ -p ask ] || break ;; # The folder was removed.
   alive) quiet=0 ;;
   start)
     eval "exec $input<>$number.in"
     {
-      trap : TERM # To see the process's end.
+      trap : TERM # Survive, to record the exit code.
       exec 9<>"$number.run"
       sh "./$number.sh" <"$number.in" >"$number.out" 2>"$number.err" 9>&-
       echo "$?" >"$number.code"
@@ -75,9 +75,9 @@ while [ "$quiet" -lt "$1" ] && read -r word number input <&3; do
   esac
 done
 trap '' TERM
-kill 0 # All that it has started.
+kill 0 # Stops all children.
 { sleep ${EXIT_GRACE_S}; finish; } &
-[ -z "$processes" ] || wait $processes # Without a number, it waits for the sleep too.
+[ -z "$processes" ] || wait $processes # A bare wait would include the sleep.
 finish`;
 
 /**

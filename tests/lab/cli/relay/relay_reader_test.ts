@@ -45,7 +45,7 @@ Deno.test("output for a slow terminal arrives intact, and blocks nothing else", 
 
 Deno.test("the reader reports how much of the output arrived", async () => {
   assert.equal(await read([]), "nothing");
-  assert.equal(await read(frame("stdout", "x").slice(0, -1)), "a part");
+  assert.equal(await read(frame("stdout", "x").slice(0, -1)), "partial");
 });
 
 Deno.test("invalid messages are refused in one line, or ignored", async () => {

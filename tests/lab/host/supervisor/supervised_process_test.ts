@@ -22,7 +22,7 @@ function connection(): SupervisedConnection {
     stderr: ReadableStream.from([mark, end]),
     status: Promise.resolve({ code: 0 }),
   };
-  return { spawn: () => session, trouble: null } as unknown as SupervisedConnection;
+  return { spawn: () => session, closeReason: null } as unknown as SupervisedConnection;
 }
 
 Deno.test("output that was read doesn't stay in memory", async () => {
