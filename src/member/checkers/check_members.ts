@@ -15,7 +15,7 @@ import { OneSequenceChecker, SplitDetectionChecker } from "./one_sequence.ts";
 
 export interface MemberViolation {
   readonly property: string;
-  /** A sentence without a full stop. */
+  /** Describes the violation in one sentence, without a final period. */
   readonly witness: string;
 }
 
@@ -31,14 +31,14 @@ export function checkMembers(history: MemberHistory): MemberViolation[] {
   ];
   const witnesses = new Map<string, string>();
   const group = new ObservedGroup();
-  const record = ({ property }: Checker, witness: string | null) => {
+  const recordWitness = ({ property }: Checker, witness: string | null) => {
     if (witness !== null && !witnesses.has(property)) witnesses.set(property, witness);
   };
   for (const event of history) {
     const fork = group.apply(event);
-    for (const checker of checkers) record(checker, checker.check(event, group, fork));
+    for (const checker of checkers) recordWitness(checker, checker.check(event, group, fork));
   }
-  for (const checker of checkers) record(checker, checker.finish?.(group) ?? null);
+  for (const checker of checkers) recordWitness(checker, checker.finish?.(group) ?? null);
   return Array.from(witnesses, ([property, witness]) => ({ property, witness }));
 }
 
@@ -66,7 +66,7 @@ class IntegrityChecker implements Checker {
 class SelfRecoveryChecker implements Checker {
   readonly property = "self-recovery";
   /** The running members that an operator has declared dead, by view. */
-  readonly #removed = new Map<string, Set<ProcessNumber>>();
+  readonly #wronglyRemoved = new Map<string, Set<ProcessNumber>>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed" && event.isWrong) this.#recordRemoval(event, group);
@@ -78,23 +78,27 @@ class SelfRecoveryChecker implements Checker {
       )
     );
     const sides = views.map((view) => {
-      const removed = this.#removed.get(viewKey(view));
-      const alive = reachable.filter(({ number }) =>
+      const removed = this.#wronglyRemoved.get(viewKey(view));
+      const survivors = reachable.filter(({ number }) =>
         view.members.includes(number) && !removed?.has(number)
       );
-      const hasState = alive.some((process) => process.view?.group === view.group);
-      return { view, alive, canContinue: hasState && 2 * alive.length > view.members.length };
+      const hasState = survivors.some((process) => process.view?.group === view.group);
+      return {
+        view,
+        alive: survivors,
+        canContinue: hasState && 2 * survivors.length > view.members.length,
+      };
     });
     if (sides.length === 0 || sides.some(({ canContinue }) => !canContinue)) return null;
-    const { view, alive } = sides[0]!;
+    const { view, alive: survivors } = sides[0]!;
     return `the healed group was still stuck at ${formatTime(event.at)}, although a majority of ` +
-      `view ${view.number} was running: ${alive.map(({ label }) => label).join(", ")}`;
+      `view ${view.number} was running: ${survivors.map(({ label }) => label).join(", ")}`;
   }
 
   #recordRemoval({ process, name }: Removed, group: ObservedGroup): void {
     const { view } = group.processes[process]!;
     if (view === null) return;
-    const removed = this.#removed.getOrInsertComputed(viewKey(view), () => new Set());
+    const removed = this.#wronglyRemoved.getOrInsertComputed(viewKey(view), () => new Set());
     for (const member of view.members) {
       if (group.processes[member]!.name === name) removed.add(member);
     }

@@ -1,6 +1,6 @@
 /**
  * Checks that a leave without an error loses nothing: the member's own messages were delivered, and
- * it didn't take the last copy of the state away from a joiner.
+ * no joiner was still waiting for the member's copy of the state.
  */
 
 import {
@@ -15,31 +15,35 @@ import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.t
 export class CleanLeaveChecker implements Checker {
   readonly property = "clean-leave";
   /** The sender of each message that no process has delivered. */
-  readonly #undelivered = new Map<MessageNumber, ProcessNumber>();
+  readonly #undeliveredSenders = new Map<MessageNumber, ProcessNumber>();
   /**
    * Joiners whose last source of the state has left. The witness is dropped if the state arrives
    * after all.
    */
-  readonly #abandoned = new Map<ProcessNumber, { group: number; witness: string }>();
+  readonly #abandonedJoiners = new Map<ProcessNumber, { group: number; witness: string }>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
-    if (event.event === "sent") this.#undelivered.set(event.message, event.process);
-    if (event.event === "delivered") this.#undelivered.delete(event.message);
-    if (event.event === "view" && this.#abandoned.get(event.process)?.group === event.group) {
-      this.#abandoned.delete(event.process);
+    if (event.event === "sent") this.#undeliveredSenders.set(event.message, event.process);
+    if (event.event === "delivered") this.#undeliveredSenders.delete(event.message);
+    if (
+      event.event === "view" && this.#abandonedJoiners.get(event.process)?.group === event.group
+    ) {
+      this.#abandonedJoiners.delete(event.process);
     }
-    if (event.event === "ended" && event.how === "crashed") this.#abandoned.delete(event.process);
+    if (event.event === "ended" && event.how === "crashed") {
+      this.#abandonedJoiners.delete(event.process);
+    }
     if (event.event === "ended" && event.how === "left") this.#recordAbandonedJoiner(event, group);
     return null;
   }
 
   finish(group: ObservedGroup): string | null {
-    for (const [message, sender] of this.#undelivered) {
+    for (const [message, sender] of this.#undeliveredSenders) {
       const { ending, label } = group.processes[sender]!;
       if (ending !== "left") continue;
       return `${label} left without an error, but no process delivered its message m${message}`;
     }
-    return [...this.#abandoned.values()][0]?.witness ?? null;
+    return [...this.#abandonedJoiners.values()][0]?.witness ?? null;
   }
 
   #recordAbandonedJoiner({ process, at }: Ended & MemberEvent, group: ObservedGroup): void {
@@ -49,13 +53,13 @@ export class CleanLeaveChecker implements Checker {
       !view.joiners.includes(member.number) ||
       (member.view?.group === view.group && member.view.number >= view.number);
     const members = view.members.map((number) => group.processes[number]!);
-    // The leaving member may have relied on a member that has since crashed, or that reported the
-    // loss.
+    // The leave isn't at fault if another member had the state and is still running, crashed later,
+    // or reported the loss.
     if (members.some((member) => hasState(member) && member.ending !== "left")) return;
     const joiner = members.find(({ ending, isLeaving }) => ending === null && !isLeaving);
     if (joiner === undefined) return;
     const witness = `at ${formatTime(at)}, ${label} left without an error and took the last copy ` +
       `of the state with it, while ${joiner.label} was receiving it`;
-    this.#abandoned.set(joiner.number, { group: view.group, witness });
+    this.#abandonedJoiners.set(joiner.number, { group: view.group, witness });
   }
 }

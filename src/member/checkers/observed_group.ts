@@ -19,10 +19,10 @@ import type {
 export class Sequence {
   /** The sequence without its last message; null for the empty one. */
   readonly parent: Sequence | null;
-  /** Its last message; 0 for the empty sequence. */
+  /** The last message; 0 for the empty sequence. */
   readonly message: MessageNumber;
   readonly length: number;
-  /** The process that delivered it first. */
+  /** The first process that delivered this sequence. */
   readonly deliveredBy: ProcessNumber;
   /** The sequences with one more message, oldest first. */
   readonly children: Sequence[] = [];
@@ -36,8 +36,8 @@ export class Sequence {
 
   /** Returns this sequence followed by `message`, which `process` delivers. */
   append(message: MessageNumber, process: ProcessNumber): Sequence {
-    const known = this.children.find((child) => child.message === message);
-    if (known !== undefined) return known;
+    const existingChild = this.children.find((child) => child.message === message);
+    if (existingChild !== undefined) return existingChild;
     const child = new Sequence(this, message, process);
     this.children.push(child);
     return child;
@@ -61,16 +61,15 @@ export class Sequence {
   }
 }
 
-/** The observed state of one process. */
 export interface ObservedProcess {
   readonly number: ProcessNumber;
   readonly name: string;
-  /** For witnesses, such as `b#4`. */
+  /** The name and number that identify the process in witnesses, such as `b#4`. */
   readonly label: string;
   readonly startedAt: Millis;
   /** The names in its members file; null with a manager. */
   readonly listed: readonly string[] | null;
-  /** Its program's state. */
+  /** The messages that its program has delivered. */
   sequence: Sequence;
   /** Its latest view; null until it has the group's state. */
   view: ViewInstalled | null;
@@ -81,7 +80,7 @@ export interface ObservedProcess {
 
 /** Tracks the state of a group while its history is replayed. */
 export class ObservedGroup {
-  readonly #empty = new Sequence(null, 0, -1);
+  readonly #emptySequence = new Sequence(null, 0, -1);
   /** Indexed by process number. */
   readonly processes: ObservedProcess[] = [];
   /** The highest view that any process has installed, by group. */
@@ -108,7 +107,7 @@ export class ObservedGroup {
           label: `${event.name}#${event.process}`,
           startedAt: event.at,
           listed: event.listed,
-          sequence: this.#empty,
+          sequence: this.#emptySequence,
           view: null,
           isLeaving: false,
           ending: null,
@@ -117,7 +116,7 @@ export class ObservedGroup {
       case "delivered":
         return this.#append(event.process, [event.message]);
       case "restored":
-        this.processes[event.process]!.sequence = this.#empty;
+        this.processes[event.process]!.sequence = this.#emptySequence;
         return this.#append(event.process, event.sequence);
       case "view":
         this.processes[event.process]!.view = event;
@@ -141,9 +140,9 @@ export class ObservedGroup {
     let fork: Sequence | null = null;
     for (const message of messages) {
       const { children } = process.sequence;
-      const branches = children.length;
+      const branchCount = children.length;
       process.sequence = process.sequence.append(message, number);
-      if (branches > 0 && children.length > branches) fork = process.sequence;
+      if (branchCount > 0 && children.length > branchCount) fork = process.sequence;
     }
     return fork;
   }

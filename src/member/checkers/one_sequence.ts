@@ -2,7 +2,7 @@
  * Checks that a group name has one sequence: no two running processes have delivered diverging
  * sequences, and no process starts with empty state while a running process has the group's state.
  *
- * No protocol can guarantee that if an operator removes a live member, or if no record of the first
+ * No protocol can guarantee this if an operator removes a live member, or if no record of the first
  * group survives. In those cases, one side must stop with an error soon after the two can
  * communicate.
  *
@@ -24,40 +24,41 @@ import {
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
 /**
- * A forgotten group may admit a process while another group still has that process's join request.
+ * For this long after joining an undiscoverable group, a process is excused too: another group may
+ * still hold its join request, and bootstrap without knowing that it has joined elsewhere.
  */
-const JUST_JOINED_MS: Millis = 1500;
+const RECENT_JOIN_MS: Millis = 1500;
 
 export class OneSequenceChecker implements Checker {
   readonly property = "one-sequence";
   #wasOperatorWrong = false;
-  /** Whether a group has started while another ran that it had no way to discover. */
-  #wasGroupForgotten = false;
+  /** Whether a group has bootstrapped while an undiscoverable group was running. */
+  #wasGroupUndiscoverable = false;
   /** The announced bootstraps whose views haven't been installed yet, by process. */
-  readonly #announced = new Map<ProcessNumber, Bootstrapped>();
+  readonly #announcedBootstraps = new Map<ProcessNumber, Bootstrapped>();
   /** The groups whose bootstrap has been checked. */
   readonly #checkedGroups = new Set<number>();
   /** When each process installed its latest view. */
-  readonly #viewAt = new Map<ProcessNumber, Millis>();
-  /** When the manager lost its state. */
-  readonly #resets: Millis[] = [];
+  readonly #viewInstalledAt = new Map<ProcessNumber, Millis>();
+  /** The times at which the manager lost its state. */
+  readonly #managerResetTimes: Millis[] = [];
   readonly #registrations: { readonly process: ProcessNumber; readonly at: Millis }[] = [];
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed") {
       this.#wasOperatorWrong ||= event.isWrong || isUninformedRemoval(event, group);
     }
-    if (event.event === "manager-reset") this.#resets.push(event.at);
+    if (event.event === "manager-reset") this.#managerResetTimes.push(event.at);
     if (event.event === "registered") this.#registrations.push(event);
-    if (event.event === "bootstrap") this.#announced.set(event.process, event);
-    if (event.event === "view") this.#viewAt.set(event.process, event.at);
+    if (event.event === "bootstrap") this.#announcedBootstraps.set(event.process, event);
+    if (event.event === "view") this.#viewInstalledAt.set(event.process, event.at);
     if (this.#wasOperatorWrong) return null;
     if (event.event === "view") return this.#checkBootstrap(event, group);
     if (event.event !== "delivered") return null;
     const process = group.processes[event.process]!;
-    const isNew = process.sequence.deliveredBy === event.process &&
+    const isFirstDelivery = process.sequence.deliveredBy === event.process &&
       process.sequence.children.length === 0;
-    return isNew ? this.#checkDelivery(process, group, event.at) : null;
+    return isFirstDelivery ? this.#checkDelivery(process, group, event.at) : null;
   }
 
   /** Checks a process that is the first to deliver its sequence. */
@@ -68,42 +69,47 @@ export class OneSequenceChecker implements Checker {
   ): string | null {
     for (const other of group.running) {
       if (!other.sequence.divergesFrom(sequence) || group.isExcluded(other)) continue;
-      const own = sequence.messages;
-      const theirs = other.sequence.messages;
-      const position = own.findIndex((message, i) => message !== theirs[i]);
-      if (position === 0 && this.#wasGroupForgotten) continue;
-      return `at ${formatTime(at)}, ${label} had delivered m${own[position]} at position ` +
+      const ownMessages = sequence.messages;
+      const otherMessages = other.sequence.messages;
+      const position = ownMessages.findIndex((message, i) => message !== otherMessages[i]);
+      if (position === 0 && this.#wasGroupUndiscoverable) continue;
+      return `at ${formatTime(at)}, ${label} had delivered m${ownMessages[position]} at position ` +
         `${position + 1}, where ${other.label}, which was still running, had delivered ` +
-        `m${theirs[position]}`;
+        `m${otherMessages[position]}`;
     }
     return null;
   }
 
   #checkBootstrap(view: ViewInstalled & MemberEvent, group: ObservedGroup): string | null {
-    const bootstrap = this.#announced.get(view.process);
-    this.#announced.delete(view.process);
+    const bootstrap = this.#announcedBootstraps.get(view.process);
+    this.#announcedBootstraps.delete(view.process);
     if (bootstrap === undefined || this.#checkedGroups.has(view.group)) return null;
     this.#checkedGroups.add(view.group);
-    const others = group.running.filter((other) =>
+    const otherGroupMembers = group.running.filter((other) =>
       other.view !== null && other.view.group !== view.group
     );
-    const forgotten = others.filter((other) => this.#isForgotten(other, bootstrap, view, group));
-    const hasJustJoinedForgotten = ({ number, view: own }: ObservedProcess) =>
-      own!.joiners.includes(number) && view.at - this.#viewAt.get(number)! < JUST_JOINED_MS &&
-      forgotten.some((other) => own!.members.includes(other.number));
-    const known = others.filter((other) =>
-      !forgotten.includes(other) && !hasJustJoinedForgotten(other)
+    const undiscoverableMembers = otherGroupMembers.filter((other) =>
+      this.#isUndiscoverable(other, bootstrap, view, group)
     );
-    this.#wasGroupForgotten ||= known.length < others.length;
-    const holder = known.find((other) => other.sequence.length > 0 && !group.isExcluded(other));
-    if (holder === undefined) return null;
+    const hasJustJoinedUndiscoverable = ({ number, view: processView }: ObservedProcess) =>
+      processView!.joiners.includes(number) &&
+      view.at - this.#viewInstalledAt.get(number)! < RECENT_JOIN_MS &&
+      undiscoverableMembers.some((other) => processView!.members.includes(other.number));
+    const discoverableMembers = otherGroupMembers.filter((other) =>
+      !undiscoverableMembers.includes(other) && !hasJustJoinedUndiscoverable(other)
+    );
+    this.#wasGroupUndiscoverable ||= discoverableMembers.length < otherGroupMembers.length;
+    const stateHolder = discoverableMembers.find((other) =>
+      other.sequence.length > 0 && !group.isExcluded(other)
+    );
+    if (stateHolder === undefined) return null;
     return `at ${formatTime(view.at)}, ${group.processes[view.process]!.label} started the group ` +
-      `with empty state, while ${holder.label} was running and had delivered ` +
-      `${holder.sequence.length} messages`;
+      `with empty state, while ${stateHolder.label} was running and had delivered ` +
+      `${stateHolder.sequence.length} messages`;
   }
 
   /** Returns whether the bootstrapping process had no way to discover this process. */
-  #isForgotten(
+  #isUndiscoverable(
     { number, name, startedAt }: ObservedProcess,
     { process, listedAt }: Bootstrapped,
     { members }: ViewInstalled,
@@ -116,18 +122,18 @@ export class OneSequenceChecker implements Checker {
       );
       return isReplaced || !listed.includes(name);
     }
-    const resetAt = this.#resets.findLast((at) => at <= listedAt);
+    const resetAt = this.#managerResetTimes.findLast((at) => at <= listedAt);
     if (resetAt === undefined || resetAt < startedAt) return false;
-    return !this.#registrations.some((each) =>
-      each.process === number && each.at >= resetAt && each.at <= listedAt
+    return !this.#registrations.some((registration) =>
+      registration.process === number && registration.at >= resetAt && registration.at <= listedAt
     );
   }
 }
 
 /**
- * Returns whether the group has continued with a member that the removing process can't know,
- * because it was added to the members file later. Removing all the known members then revives an
- * outdated view.
+ * Returns whether the group has continued with a member that is unknown to the removing process,
+ * because that member was added to the members file later. Removing all the known members then
+ * revives an outdated view.
  */
 function isUninformedRemoval({ process }: Removed, group: ObservedGroup): boolean {
   const remover = group.processes[process]!;
@@ -144,7 +150,7 @@ function isUninformedRemoval({ process }: Removed, group: ObservedGroup): boolea
  */
 export class SplitDetectionChecker implements Checker {
   readonly property = "split-detection";
-  /** Since when every inspection has found a split; Infinity if the last one found none. */
+  /** When the current split was first seen; Infinity if the last inspection found none. */
   #splitSince: Millis = Infinity;
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
@@ -168,9 +174,9 @@ function findDivergingPair(
   const hasQuorum = ({ view }: ObservedProcess) =>
     2 * group.running.filter(({ number }) => view?.members.includes(number)).length >
       (view?.members.length ?? 0);
-  for (const one of processes.filter(hasQuorum)) {
-    const other = processes.find(({ sequence }) => sequence.divergesFrom(one.sequence));
-    if (other !== undefined) return [one, other];
+  for (const process of processes.filter(hasQuorum)) {
+    const other = processes.find(({ sequence }) => sequence.divergesFrom(process.sequence));
+    if (other !== undefined) return [process, other];
   }
   return null;
 }

@@ -15,7 +15,7 @@ export interface TimelineEntry {
   readonly text: string;
 }
 
-const ENDINGS = {
+const EXIT_DESCRIPTIONS = {
   "crashed": "crashes",
   "left": "has left",
   "leave-failed": "has left with an error",
@@ -27,11 +27,15 @@ export function buildTimeline(history: MemberHistory): TimelineEntry[] {
   const labels = processLabels(history);
   return history.filter(({ event }) => event !== "inspected").map((event) => {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
-    return { at: event.at, time: formatTime(event.at), text: subject + describe(event, labels) };
+    return {
+      at: event.at,
+      time: formatTime(event.at),
+      text: subject + describeEvent(event, labels),
+    };
   });
 }
 
-function describe(event: MemberEvent, labels: readonly string[]): string {
+function describeEvent(event: MemberEvent, labels: readonly string[]): string {
   switch (event.event) {
     case "started":
       return `starts at ${event.address}`;
@@ -52,7 +56,7 @@ function describe(event: MemberEvent, labels: readonly string[]): string {
     case "removed":
       return `accepts the ${event.isWrong ? "wrong " : ""}removal of ${event.name}`;
     case "ended":
-      return ENDINGS[event.how] + (event.reason === null ? "" : `: ${event.reason}`);
+      return EXIT_DESCRIPTIONS[event.how] + (event.reason === null ? "" : `: ${event.reason}`);
     case "leaving":
       return "is asked to leave";
     case "registered":

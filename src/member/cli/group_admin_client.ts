@@ -20,10 +20,9 @@ import type { GroupOptions } from "./operator_options.ts";
 
 type Options = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
 
-/** The manager's result; `unknown` if there is no manager. */
+/** The manager's reply to a removal; `unknown` if there is no manager. */
 export type ForgetResult = Awaited<ReturnType<typeof forgetMember>>;
 
-/** A client for the group named on the command line. */
 export class GroupAdminClient {
   readonly #options: Options;
   readonly #authenticator: Authenticator;
@@ -31,15 +30,15 @@ export class GroupAdminClient {
   readonly #targets: readonly Target[];
 
   /**
-   * Reads the file or the manager's list.
+   * Reads the members file or the manager's list.
    *
-   * @throws {Error} if that fails.
+   * @throws {Error} if it can't be read.
    */
   static async open(options: Options, terminal: Terminal): Promise<GroupAdminClient> {
     const authenticator = await createAuthenticator(options, terminal);
     const targets = "members" in options
-      ? await readFile(options.members, terminal)
-      : await readManager(options.manager, options.group, authenticator);
+      ? await readTargetsFromFile(options.members, terminal)
+      : await readTargetsFromManager(options.manager, options.group, authenticator);
     return new GroupAdminClient(options, authenticator, targets);
   }
 
@@ -55,11 +54,10 @@ export class GroupAdminClient {
   }
 
   /** Queries only the processes that responded before, to avoid waiting for timeouts. */
-  surveyAgain(before: GroupSurvey): Promise<GroupSurvey> {
-    return before.repeat(this.#surveyOptions);
+  surveyAgain(previousSurvey: GroupSurvey): Promise<GroupSurvey> {
+    return previousSurvey.repeat(this.#surveyOptions);
   }
 
-  /** Sends one request to a process. */
   ask(address: Address, request: MemberRequest): Promise<MemberResult> {
     return askMember(address, request, {
       authenticator: this.#authenticator,
@@ -88,7 +86,7 @@ export class GroupAdminClient {
   }
 }
 
-async function readFile(path: string, terminal: Terminal): Promise<readonly Target[]> {
+async function readTargetsFromFile(path: string, terminal: Terminal): Promise<readonly Target[]> {
   try {
     return await loadMembers(path, MEMBERS_MAX, (text) => terminal.warn(text));
   } catch (error) {
@@ -96,7 +94,7 @@ async function readFile(path: string, terminal: Terminal): Promise<readonly Targ
   }
 }
 
-async function readManager(
+async function readTargetsFromManager(
   manager: Address,
   groupName: string,
   authenticator: Authenticator,

@@ -33,7 +33,6 @@ const NON_FAULT_COUNTS: readonly string[] = [
   "snapshots",
 ] satisfies (keyof MemberCounts)[];
 
-/** Returns the plan for these command-line options. */
 export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan<MemberRun> {
   const bug = MEMBER_BUGS.get(options.bug ?? "") ?? null;
   const isDefault = !MEMBER_KNOBS.isAnySet(options);
@@ -61,12 +60,12 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
     },
     simulate: (run) => new MemberSimulation(run, GroupNetwork),
     check: (_, result) => ({ violations: findMemberViolations(result), notDemanded: [] }),
-    writeArtifacts: keep,
+    writeArtifacts,
     zeroCounts: noMemberCounts(),
-    rows,
+    rows: listCountRows,
     hadNoFaults: (counts) =>
-      Object.entries(counts).every(([kind, times]) =>
-        times === 0 || NON_FAULT_COUNTS.includes(kind)
+      Object.entries(counts).every(([kind, count]) =>
+        count === 0 || NON_FAULT_COUNTS.includes(kind)
       ),
     suggestedFaultOptions: "--swarm or --crashes 3",
   };
@@ -74,7 +73,7 @@ export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan
 
 serveRuns(planMemberCampaign);
 
-function rows(counts: MemberCounts): [name: string, count: number][] {
+function listCountRows(counts: MemberCounts): [name: string, count: number][] {
   return [
     ["messages delivered", counts.delivered],
     ["views installed", counts.views],
@@ -117,22 +116,22 @@ export function findMemberViolations(result: MemberSimulationResult): FoundViola
   return [...checkMembers(result.history), ...simulatorViolations(result)];
 }
 
-async function keep(kept: KeptRun<MemberRun>, terminal: Terminal): Promise<void> {
-  const { run, campaign: { options, tally }, isShrunk } = kept;
+async function writeArtifacts(selected: KeptRun<MemberRun>, terminal: Terminal): Promise<void> {
+  const { run, campaign: { options, tally }, isShrunk } = selected;
   const { history } = run.result;
   for (const { time, at, text } of options.seconds ? buildTimeline(history) : []) {
     terminal.event({ event: "timeline", atMs: at, text });
     terminal.result(`${time.padStart(10)}  ${text}`);
   }
-  const withoutMessages = history.filter(({ event }) => event !== "sent" && event !== "delivered");
-  await reportCampaign(kept, {
+  const nonMessageEvents = history.filter(({ event }) => event !== "sent" && event !== "delivered");
+  await reportCampaign(selected, {
     title: ({ options: { members, seed } }) =>
       `A group of ${counted(members, "member")}, seed ${seed}`,
     part: ({ verdict: { violations } }) => ({
       summary: [
         describeOutcome(tally, run, isShrunk),
         ...violations.map(({ property, witness }) => `${property} was violated: ${witness}.`),
-        ...buildTimeline(withoutMessages).map(({ time, text }) => `${time}: ${text}.`),
+        ...buildTimeline(nonMessageEvents).map(({ time, text }) => `${time}: ${text}.`),
       ],
     }),
   }, terminal);

@@ -9,7 +9,7 @@ import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { ProgramEvent } from "../host/program_member.ts";
 import type { Phase, Start } from "../host/program_readiness.ts";
 
-const STATUS: Readonly<Record<Phase, string>> = {
+const STATUS_BY_PHASE: Readonly<Record<Phase, string>> = {
   "joining": "Joining the group",
   "loading": "Waiting for the program to read the group's state",
   "ready": "Ready",
@@ -17,18 +17,18 @@ const STATUS: Readonly<Record<Phase, string>> = {
   "leaving": "Leaving the group",
 };
 
-const SEE_STATUS = "see mpcomm member status";
+const STATUS_HINT = "see mpcomm member status";
 
 /** Reports events to operators, who don't see the program's input. */
 export class MemberNotices {
-  readonly #self: string;
+  readonly #selfName: string;
   readonly #hasState: boolean;
   readonly #terminal: Terminal;
   #phase: Phase = "joining";
   #isBlocked = false;
 
-  constructor(self: string, hasState: boolean, terminal: Terminal) {
-    this.#self = self;
+  constructor(selfName: string, hasState: boolean, terminal: Terminal) {
+    this.#selfName = selfName;
     this.#hasState = hasState;
     this.#terminal = terminal;
   }
@@ -38,7 +38,7 @@ export class MemberNotices {
   }
 
   /** Sets the member's phase; `leaving` is final. */
-  enter(phase: Phase, status = STATUS[phase]): void {
+  enter(phase: Phase, status = STATUS_BY_PHASE[phase]): void {
     if (this.#phase === "leaving") return;
     this.#phase = phase;
     reportReadiness(this.#terminal, { isReady: this.isReady, status });
@@ -58,16 +58,16 @@ export class MemberNotices {
     const terminal = this.#terminal;
     switch (event.event) {
       case "waiting":
-        return this.#reportBlocked(describeWaiting(event, this.#self));
+        return this.#reportBlocked(describeWaiting(event, this.#selfName));
       case "cut-off":
-        return this.#reportBlocked(describeCutOff(event, this.#self));
+        return this.#reportBlocked(describeNoQuorum(event, this.#selfName));
       case "view":
-        if (this.#isBlocked) terminal.notice(describeView(event.members, this.#self));
+        if (this.#isBlocked) terminal.notice(describeView(event.members, this.#selfName));
         this.#isBlocked = false;
         return;
       case "warning":
         if (this.#phase === "joining" && !this.#isBlocked) {
-          this.enter("joining", `${STATUS.joining}: ${event.reason}`);
+          this.enter("joining", `${STATUS_BY_PHASE.joining}: ${event.reason}`);
         }
         return terminal.warn(event.reason);
       case "error":
@@ -84,60 +84,62 @@ export class MemberNotices {
 
 function describeWaiting(
   { for: names, answered, reason }: ProgramEvent & { readonly event: "waiting" },
-  self: string,
+  selfName: string,
 ): string {
-  const list = nameList(names);
-  if (reason === "name-conflict") return describeNameConflict(self);
+  const formattedNames = nameList(names);
+  if (reason === "name-conflict") return describeNameConflict(selfName);
   if (reason === "outdated") {
-    return `Waiting for ${list}, who may have delivered messages that this member has missed; ` +
-      removalHint(names);
+    return `Waiting for ${formattedNames}, who may have delivered messages that this member has missed; ` +
+      formatRemovalHint(names);
   }
   if (answered === undefined) {
-    return `Waiting for ${list}, who can't be reached and may be in the group; ${
-      removalHint(names)
+    return `Waiting for ${formattedNames}, who can't be reached and may be in the group; ${
+      formatRemovalHint(names)
     }`;
   }
   if (answered.some((name) => names.includes(name))) {
-    return `Waiting to be admitted to the group of ${list}; ${SEE_STATUS}`;
+    return `Waiting to be admitted to the group of ${formattedNames}; ${STATUS_HINT}`;
   }
-  return `No answer from ${list}, but from ${nameList(answered)} in the same group: ` +
-    `is there a firewall or a broken link? If not, ${removalHint(names)}`;
+  return `No answer from ${formattedNames}, but from ${nameList(answered)} in the same group: ` +
+    `is there a firewall or a broken link? If not, ${formatRemovalHint(names)}`;
 }
 
-function describeCutOff(
+function describeNoQuorum(
   { from, reason }: ProgramEvent & { readonly event: "cut-off" },
-  self: string,
+  selfName: string,
 ): string {
-  const cutOff = `Cut off from ${nameList(from)}`;
+  const prefix = `Cut off from ${nameList(from)}`;
   switch (reason) {
     case "admission":
-      return `${cutOff}: the group has removed this member, which is trying to rejoin`;
+      return `${prefix}: the group has removed this member, which is trying to rejoin`;
     case "name-conflict":
-      return `${cutOff}, and one of those names is asking to join again: the earlier process may ` +
-        `still be alive; ${removalHint(from)}`;
+      return `${prefix}, and one of those names is asking to join again: the earlier process may ` +
+        `still be alive; ${formatRemovalHint(from)}`;
     case "outdated":
-      return `${cutOff}, who may have delivered messages that ${self} has missed; ${
-        removalHint(from)
+      return `${prefix}, who may have delivered messages that ${selfName} has missed; ${
+        formatRemovalHint(from)
       }`;
     case "unreachable":
-      return `${cutOff}: too few members are left for a quorum; ${removalHint(from)}`;
+      return `${prefix}: too few members are left for a quorum; ${formatRemovalHint(from)}`;
   }
 }
 
-function describeNameConflict(self: string): string {
-  return `Waiting for an earlier process named ${self}, which can't be reached and may be alive; ` +
-    `${SEE_STATUS}, and if it is dead, run mpcomm member remove ${self}, or start this one with ` +
+function describeNameConflict(selfName: string): string {
+  return `Waiting for an earlier process named ${selfName}, which can't be reached and may be alive; ` +
+    `${STATUS_HINT}, and if it is dead, run mpcomm member remove ${selfName}, or start this one with ` +
     "--replace";
 }
 
-function removalHint(names: readonly string[]): string {
-  const remove = names.length === 1
+function formatRemovalHint(names: readonly string[]): string {
+  const removeAdvice = names.length === 1
     ? `if ${names[0]} is permanently down, run mpcomm member remove ${names[0]}`
     : "run mpcomm member remove NAME for each that is permanently down";
-  return `${SEE_STATUS}, and ${remove}`;
+  return `${STATUS_HINT}, and ${removeAdvice}`;
 }
 
-function describeView(members: readonly string[], self: string): string {
-  const others = members.filter((name) => name !== self);
-  return others.length === 0 ? "Alone in the group" : `In the group with ${nameList(others)}`;
+function describeView(members: readonly string[], selfName: string): string {
+  const otherNames = members.filter((name) => name !== selfName);
+  return otherNames.length === 0
+    ? "Alone in the group"
+    : `In the group with ${nameList(otherNames)}`;
 }

@@ -61,7 +61,7 @@ const STOP_GRACE_MS = 2000;
 /** Runs a member until its program leaves, and returns the exit code. */
 export async function runMember(options: MemberOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals();
-  const name = options.name ?? defaultName();
+  const name = options.name ?? generateDefaultName();
   if (`${options.group}/${name}`.length > MAX_NAME_LENGTH) {
     throw new UsageError(
       `--group and --name have at most ${MAX_NAME_LENGTH - 1} characters together`,
@@ -111,7 +111,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const hasProgram = options.socket !== undefined || !Deno.stdin.isTerminal();
   if (hasProgram) await waitAtMost(STOP_GRACE_MS, member.ended);
   await member.close();
-  // The error has already been printed.
+  // The failure, if any, has already been printed.
   if (member.failure instanceof UsageError) return EXIT_USAGE;
   if (member.failure !== null) return EXIT_FAILURE;
   if (member.malformed > 0) terminal.warn(describeMalformed(member.malformed));
@@ -119,7 +119,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
 }
 
 /** Returns a name that is unique among running processes: the host name and the PID. */
-function defaultName(): string {
+function generateDefaultName(): string {
   return `${
     hostname().replaceAll(/[^\w.-]|^[^a-z\d]+/gi, "").slice(0, 20) || "member"
   }-${Deno.pid}`;

@@ -20,7 +20,7 @@ export type MemberRemoveOptions = GroupOptions & SecretOptions & OutputOptions &
 
 /** How long to wait for the group to resume after a removal, and how often to poll. */
 const RESUME_TIMEOUT_MS: Millis = 10_000;
-const POLL_MS: Millis = 100;
+const POLL_INTERVAL_MS: Millis = 100;
 
 /** Declares members dead, and returns the exit code. */
 export async function runMemberRemove(
@@ -35,17 +35,21 @@ export async function runMemberRemove(
   terminal.event({ event: "warning", reason: risk });
   terminal.warn(risk);
   if (!options.yes) {
-    await confirm(names, terminal);
+    await confirmRemoval(names, terminal);
     // Survey again, because the prompt may have been open for a long time.
     survey = await group.survey();
     checkRemovable(names, survey);
   }
   const removed: string[] = [];
-  for (const name of names) if (await remove(name, group, survey, terminal)) removed.push(name);
+  for (const name of names) {
+    if (await removeMember(name, group, survey, terminal)) removed.push(name);
+  }
   if (removed.length === 0) return EXIT_FAILURE;
-  const after = await waitForResume(group, survey, removed);
-  terminal.event({ event: "result", health: after.health, waitingFor: after.missing });
-  terminal.result(after.health === "down" ? "No member is running" : describeHealth(after));
+  const finalSurvey = await waitForResume(group, survey, removed);
+  terminal.event({ event: "result", health: finalSurvey.health, waitingFor: finalSurvey.missing });
+  terminal.result(
+    finalSurvey.health === "down" ? "No member is running" : describeHealth(finalSurvey),
+  );
   return removed.length === names.length ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -58,79 +62,90 @@ function checkRemovable(names: readonly string[], survey: GroupSurvey): void {
 }
 
 function describeRisk(names: readonly string[], survey: GroupSurvey): string {
-  const list = nameList(names, Infinity);
-  const split = `if ${names.length === 1 ? list : `one of ${list}`} is still running, two groups ` +
+  const formattedNames = nameList(names, Infinity);
+  const splitRisk =
+    `if ${
+      names.length === 1 ? formattedNames : `one of ${formattedNames}`
+    } is still running, two groups ` +
     "may deliver different messages";
   const hasState = survey.answered.some(({ status }) => status.view !== null || status.position);
-  const loss = hasState
-    ? `messages that only ${list} delivered are lost`
+  const lossRisk = hasState
+    ? `messages that only ${formattedNames} delivered are lost`
     : "no reachable process has the group's state, so it may start again empty";
-  return `${split}; ${loss}`;
+  return `${splitRisk}; ${lossRisk}`;
 }
 
 /** @throws {Error} unless the user confirms. */
-async function confirm(names: readonly string[], terminal: Terminal): Promise<void> {
+async function confirmRemoval(names: readonly string[], terminal: Terminal): Promise<void> {
   if (!terminal.isStdinTerminal) throw new UsageError("Nothing was removed: confirm with --yes");
-  const answer = await terminal.ask(`Declare ${nameList(names, Infinity)} dead? [y/N] `);
-  if (!/^y(es)?$/i.test(answer?.trim() ?? "")) throw new Error("Nothing was removed");
+  const reply = await terminal.ask(`Declare ${nameList(names, Infinity)} dead? [y/N] `);
+  if (!/^y(es)?$/i.test(reply?.trim() ?? "")) throw new Error("Nothing was removed");
 }
 
 /**
  * Sends the removal to the manager and to all processes that responded. Returns true if all
  * received it and at least one accepted it.
  */
-async function remove(
+async function removeMember(
   name: string,
   group: GroupAdminClient,
   survey: GroupSurvey,
   terminal: Terminal,
 ): Promise<boolean> {
-  const shown = printable(name);
+  const displayName = printable(name);
   // Ask the manager first, because it may still get heartbeats from a process that no member can
   // reach.
-  const atManager = await group.forget(name);
-  const hasSuccessor = survey.answered.some(({ status }) => status.name === name);
-  if (atManager === "heard" && !hasSuccessor) {
-    terminal.error(stillReachable(name, ["the manager"]));
+  const managerResult = await group.forget(name);
+  const hasReplacement = survey.answered.some(({ status }) => status.name === name);
+  if (managerResult === "heard" && !hasReplacement) {
+    terminal.error(describeStillReachable(name, ["the manager"]));
     return false;
   }
   const results = await Promise.all(survey.answered.map(async ({ address, status }) => {
-    const answer = await group.ask(address, { type: "remove", terms: status.terms, name });
-    return { by: status.name, outcome: answer.type === "outcome" ? answer.outcome : "failed" };
+    const reply = await group.ask(address, { type: "remove", terms: status.terms, name });
+    return { by: status.name, outcome: reply.type === "outcome" ? reply.outcome : "failed" };
   }));
-  const namesWith = (wanted: string) =>
-    results.filter(({ outcome }) => outcome === wanted).map(({ by }) => by);
+  const namesWithOutcome = (expectedOutcome: string) =>
+    results.filter(({ outcome }) => outcome === expectedOutcome).map(({ by }) => by);
   // Ignore objections that may refer to a new process of that name, which is trying to join.
-  const objectors = namesWith("reachable")
-    .filter((by) => !hasSuccessor || survey.withSilentMember(name).some((one) => one.name === by));
-  const acceptedBy = namesWith("removed");
-  const isForgotten = atManager === "forgotten";
+  const objectors = namesWithOutcome("reachable")
+    .filter((by) =>
+      !hasReplacement || survey.withSilentMember(name).some((member) => member.name === by)
+    );
+  const acceptedBy = namesWithOutcome("removed");
+  const isForgotten = managerResult === "forgotten";
   const acceptors = [...acceptedBy, ...isForgotten ? ["the manager"] : []];
-  const note = acceptors.length === 0 ? "" : `; ${nameList(acceptors)} accepted the removal`;
+  const acceptedSuffix = acceptors.length === 0
+    ? ""
+    : `; ${nameList(acceptors)} accepted the removal`;
   if (objectors.length > 0) {
-    terminal.error(stillReachable(name, objectors) + note);
+    terminal.error(describeStillReachable(name, objectors) + acceptedSuffix);
     return false;
   }
-  if (atManager === "unsupported") {
-    terminal.warn(`the manager is too old to forget ${shown}: restart it if the group still waits`);
+  if (managerResult === "unsupported") {
+    terminal.warn(
+      `the manager is too old to forget ${displayName}: restart it if the group still waits`,
+    );
   }
-  const failed = namesWith("failed");
-  if (failed.length > 0) {
-    terminal.error(`Couldn't ask ${nameList(failed)} to remove ${shown}${note}; try again`);
+  const failedNames = namesWithOutcome("failed");
+  if (failedNames.length > 0) {
+    terminal.error(
+      `Couldn't ask ${nameList(failedNames)} to remove ${displayName}${acceptedSuffix}; try again`,
+    );
     return false;
   }
   if (acceptors.length === 0) {
-    terminal.error(`${shown} was not removed: no reachable process waits for it`);
+    terminal.error(`${displayName} was not removed: no reachable process waits for it`);
     return false;
   }
   const untold = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) => name);
-  if (untold.length > 0) terminal.warn(`couldn't ask ${nameList(untold)} to remove ${shown}`);
+  if (untold.length > 0) terminal.warn(`couldn't ask ${nameList(untold)} to remove ${displayName}`);
   terminal.event({ event: "removed", name, acceptedBy, manager: isForgotten, untold });
-  terminal.print(`Removed ${shown} at ${nameList(acceptors, Infinity)}`);
+  terminal.print(`Removed ${displayName} at ${nameList(acceptors, Infinity)}`);
   return true;
 }
 
-function stillReachable(name: string, by: readonly string[]): string {
+function describeStillReachable(name: string, by: readonly string[]): string {
   return `${printable(name)} is still reachable from ${nameList(by)}`;
 }
 
@@ -139,15 +154,15 @@ function stillReachable(name: string, by: readonly string[]): string {
  */
 async function waitForResume(
   group: GroupAdminClient,
-  before: GroupSurvey,
+  previousSurvey: GroupSurvey,
   removed: readonly string[],
 ): Promise<GroupSurvey> {
-  const until = performance.now() + RESUME_TIMEOUT_MS;
+  const deadline = performance.now() + RESUME_TIMEOUT_MS;
   for (;;) {
-    const survey = await group.surveyAgain(before);
+    const survey = await group.surveyAgain(previousSurvey);
     const isSettled = survey.health !== "blocked" ||
       survey.missing.length > 0 && !survey.missing.some((name) => removed.includes(name));
-    if (isSettled || performance.now() >= until) return survey;
-    await pause(POLL_MS);
+    if (isSettled || performance.now() >= deadline) return survey;
+    await pause(POLL_INTERVAL_MS);
   }
 }

@@ -43,16 +43,16 @@ export async function runMemberStatus(
     views: survey.views.map((view) => ({
       group: view.group,
       number: view.number,
-      members: namesIn(view),
+      members: listMemberNames(view),
     })),
     waitingFor: survey.missing,
     joiners: survey.joiners,
-    members: survey.findings.map(toJson),
+    members: survey.findings.map(findingToJson),
   });
   if (survey.findings.length > 0) {
     terminal.result(formatTable(
       ["name", "address", "state", "view", "position", "detail"],
-      survey.findings.map(toRow),
+      survey.findings.map(findingToRow),
       { alignRight: [3, 4], styleHeader: terminal.bold },
     ));
   }
@@ -84,14 +84,14 @@ export function describeHealth({ health, views, missing, findings }: GroupSurvey
 }
 
 function describeView(view: ReportedView): string {
-  return `view ${view.number} with ${nameList(namesIn(view))}`;
+  return `view ${view.number} with ${nameList(listMemberNames(view))}`;
 }
 
-function namesIn({ members }: ReportedView): string[] {
+function listMemberNames({ members }: ReportedView): string[] {
   return members.map(({ name }) => name);
 }
 
-function toJson(finding: Finding): Record<string, unknown> {
+function findingToJson(finding: Finding): Record<string, unknown> {
   const status = finding.kind === "answered" ? finding.status : null;
   return {
     name: finding.name,
@@ -106,15 +106,15 @@ function toJson(finding: Finding): Record<string, unknown> {
   };
 }
 
-function toRow(finding: Finding): string[] {
-  const process = [printable(finding.name), formatAddress(finding.address)];
+function findingToRow(finding: Finding): string[] {
+  const nameAndAddress = [printable(finding.name), formatAddress(finding.address)];
   if (finding.kind !== "answered") {
     const state = finding.kind === "unknown" ? "can't say" : "unreachable";
-    return [...process, state, "-", "-", printable(finding.detail)];
+    return [...nameAndAddress, state, "-", "-", printable(finding.detail)];
   }
   const { state, view, position } = finding.status;
-  const numbers = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
-  return [...process, state, ...numbers, describeWait(finding.status)];
+  const viewAndPosition = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
+  return [...nameAndAddress, state, ...viewAndPosition, describeWait(finding.status)];
 }
 
 function describeWait({ reason, waitingFor, name }: StatusReply): string {

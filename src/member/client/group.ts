@@ -184,8 +184,10 @@ export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
  * the member warns on stderr and keeps trying; without `listen`, the call waits until it succeeds.
  */
 export async function joinGroup<State>(options: GroupOptions<State>): Promise<Group> {
-  const { executable, fromNowOn, replace, ...others } = Object(options) as GroupOptions<State>;
-  const { snapshot, restore, patience, ...passThrough } = others as
+  const { executable, fromNowOn, replace, ...otherOptions } = Object(options) as GroupOptions<
+    State
+  >;
+  const { snapshot, restore, patience, ...passThrough } = otherOptions as
     & Partial<StateOptions<State>>
     & MemberOptions;
   const hasState = snapshot !== undefined && restore !== undefined;
@@ -203,7 +205,7 @@ export async function joinGroup<State>(options: GroupOptions<State>): Promise<Gr
   });
   if (fromNowOn) args.push("--from-now-on");
   if (replace) args.push("--replace");
-  const [command, ...denoArgs] = programCommand(executable);
+  const [command, ...denoArgs] = resolveCommand(executable);
   const child = spawn(command, [...denoArgs, "member", "--quiet", ...args], {
     env: memberEnvironment(),
   });
@@ -227,36 +229,36 @@ const OPTION_NAMES: Readonly<
   secretFile: "--secret-file",
 };
 
-/** A value in a state that doesn't survive JSON unchanged. */
-interface Flaw {
-  /** Such as `an instance of Set` or `NaN`. */
+/** A value in a state that JSON doesn't preserve. */
+interface UnsupportedValue {
+  /** The kind of value, such as `an instance of Set` or `NaN`. */
   readonly what: string;
-  /** Such as `state.jobs[0].workers`. */
+  /** The location of the value, such as `state.jobs[0].workers`. */
   readonly path: string;
 }
 
-/** A state as JSON, with the first flaw of each kind. */
-interface StateJson {
+/** A state as JSON, with the first unsupported value of each kind. */
+interface EncodedState {
   readonly json: string;
   /** A value that can't be recovered from the JSON. */
-  loss: Flaw | null;
+  loss: UnsupportedValue | null;
   /** A `Map`, `Set` or typed array, whose whole content is lost. */
-  collection: Flaw | null;
+  collection: UnsupportedValue | null;
   /** A value whose type changes in the JSON. */
-  change: Flaw | null;
+  change: UnsupportedValue | null;
 }
 
 /**
  * Encodes the initial state. It is never sent, so a placeholder such as `Infinity` only causes a
  * warning. An empty `Map` is rejected now, since it would lose its entries later.
  */
-function encodeInitialState(state: unknown): StateJson {
+function encodeInitialState(state: unknown): EncodedState {
   const result = encodeState(state);
-  if (result.collection !== null) throw lossError(result.collection);
+  if (result.collection !== null) throw createLossError(result.collection);
   return result;
 }
 
-function lossError({ what, path }: Flaw): TypeError {
+function createLossError({ what, path }: UnsupportedValue): TypeError {
   return new TypeError(`snapshot must return a JSON value, but ${path} is ${what}`);
 }
 
@@ -264,18 +266,18 @@ function lossError({ what, path }: Flaw): TypeError {
  * Encodes a state and checks every value in it. A second pass is cheaper than a replacer function,
  * and by then `JSON.stringify` has thrown on any cycle or `BigInt`.
  */
-function encodeState(state: unknown): StateJson {
+function encodeState(state: unknown): EncodedState {
   const json = JSON.stringify(state);
   if (json === undefined) {
     throw new TypeError("snapshot must return a value that JSON can represent");
   }
-  const result: StateJson = { json, loss: null, collection: null, change: null };
+  const result: EncodedState = { json, loss: null, collection: null, change: null };
   const keys: (string | number)[] = [];
 
-  function recordFlaw(kind: "loss" | "collection" | "change", what: string): void {
+  function recordUnsupported(kind: "loss" | "collection" | "change", description: string): void {
     if (result[kind] !== null) return;
     const steps = keys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`);
-    result[kind] = { what, path: `state${steps.join("")}` };
+    result[kind] = { what: description, path: `state${steps.join("")}` };
   }
 
   function visitChild(key: string | number, value: unknown): void {
@@ -288,8 +290,8 @@ function encodeState(state: unknown): StateJson {
   function visit(value: unknown): void {
     const toJSON = (value as { readonly toJSON?: unknown } | null | undefined)?.toJSON;
     if (typeof toJSON !== "function") return visitValue(value);
-    // A program's own `toJSON` is deliberate, but that of a `Date` is easily overlooked.
-    if (isBuiltIn(value)) recordFlaw("change", describe(value));
+    // A program's own `toJSON` is deliberate, but the one on `Date` is easily overlooked.
+    if (isBuiltIn(value)) recordUnsupported("change", describeValue(value));
     visitValue(toJSON.call(value, String(keys.at(-1) ?? "")));
   }
 
@@ -298,20 +300,20 @@ function encodeState(state: unknown): StateJson {
     if (Number.isFinite(value)) return;
     // An omitted property reads as undefined again, but an array element becomes null.
     if (value === undefined) {
-      return recordFlaw(typeof keys.at(-1) === "string" ? "change" : "loss", "undefined");
+      return recordUnsupported(typeof keys.at(-1) === "string" ? "change" : "loss", "undefined");
     }
     if (Array.isArray(value)) {
       for (let i = 0; i < value.length; i++) visitChild(i, value[i]);
       return;
     }
     if (value instanceof Map || value instanceof Set || ArrayBuffer.isView(value)) {
-      recordFlaw("collection", describe(value));
+      recordUnsupported("collection", describeValue(value));
     }
-    if (typeof value !== "object") return recordFlaw("loss", describe(value));
+    if (typeof value !== "object") return recordUnsupported("loss", describeValue(value));
     const prototype = Object.getPrototypeOf(value);
     if (prototype !== Object.prototype && prototype !== null) {
-      if (isBuiltIn(value)) return recordFlaw("loss", describe(value));
-      recordFlaw("change", describe(value));
+      if (isBuiltIn(value)) return recordUnsupported("loss", describeValue(value));
+      recordUnsupported("change", describeValue(value));
     }
     for (const key of Object.keys(value)) visitChild(key, value[key as keyof typeof value]);
   }
@@ -327,7 +329,7 @@ function isBuiltIn(value: unknown): boolean {
   return typeof value === "object" && Object.prototype.toString.call(value) !== "[object Object]";
 }
 
-function describe(value: unknown): string {
+function describeValue(value: unknown): string {
   if (typeof value === "number") return String(value);
   if (typeof value !== "object") return `a ${typeof value}`;
   return `an instance of ${value?.constructor?.name || "a class"}`;
@@ -336,7 +338,7 @@ function describe(value: unknown): string {
 /**
  * Returns the command that starts mpcomm: `executable`, or the program that ships with this module.
  */
-function programCommand(executable?: string): [command: string, ...args: string[]] {
+function resolveCommand(executable?: string): [command: string, ...args: string[]] {
   const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
   if (executable !== undefined) return [executable];
   // In the npm package this file is JavaScript, and the executable is next to it.
@@ -352,19 +354,19 @@ function programCommand(executable?: string): [command: string, ...args: string[
 }
 
 /**
- * Variables that would affect the Deno runtime of the member; see `core/host/runtime_variables.ts`.
- * Running from source needs DENO_DIR for its packages.
+ * Variables that would affect the member's Deno runtime; see `os/runtime_variables.ts`. Running
+ * from source needs DENO_DIR for its packages.
  */
 const RUNTIME_VARIABLE = /^(?:(?:DENO|NODE|OTEL)_.*|COMPLETE|SSLKEYLOGFILE)$/;
 
 function memberEnvironment(): NodeJS.ProcessEnv {
-  const isKept = (name: string) => name === "DENO_DIR" || !RUNTIME_VARIABLE.test(name);
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => isKept(name)));
+  const isInherited = (name: string) => name === "DENO_DIR" || !RUNTIME_VARIABLE.test(name);
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => isInherited(name)));
 }
 
 /** The program's state callbacks, and its initial state as JSON. */
 interface ProgramState<State> extends Pick<StateOptions<State>, "snapshot" | "restore"> {
-  readonly first: StateJson;
+  readonly first: EncodedState;
 }
 
 /** A line of output from `mpcomm member`; see docs/programs.md. */
@@ -391,7 +393,7 @@ type OtherLine =
   | { readonly event: "warning" | "error"; readonly reason: string };
 
 /** A pending `multicast` call. */
-interface Request {
+interface PendingMulticast {
   readonly line: string;
   readonly resolve: (seq: number) => void;
   readonly reject: (reason: Error) => void;
@@ -405,35 +407,37 @@ const MAX_MESSAGE_BYTES = 1_000_000;
 const READ_AHEAD_CHARS = 2 ** 20;
 
 /**
- * A lower limit until the program is ready, because the member reports readiness once the catch-up
- * has been read.
+ * A lower read-ahead limit until the program is ready. The member reports readiness as soon as its
+ * catch-up output has been read, so reading far ahead would report it too early.
  */
 const CATCH_UP_READ_AHEAD_CHARS = 2 ** 16;
 
-const HAS_LEFT = "This member has left the group";
+const LEFT_GROUP_MESSAGE = "This member has left the group";
 
 class Member<State> implements Group {
   name = "";
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #state: ProgramState<State> | null;
-  /** The batch that the program is reading, from `#next` on. Newer lines collect in `#later`. */
+  /**
+   * The batch that the program is reading, from `#nextIndex` on. Newer lines collect in
+   * `#pendingLines`.
+   */
   #lines: Line[] = [];
-  #next = 0;
-  #later: Line[] = [];
-  #laterLength = 0;
-  #unfinishedLine = "";
+  #nextIndex = 0;
+  #pendingLines: Line[] = [];
+  #pendingChars = 0;
+  #partialLine = "";
   /** Wakes the event iterator. */
-  #wake = () => {};
+  #wakeIterator = () => {};
   /** Pending multicasts, in call order. */
-  readonly #requests = new Set<Request>();
-  #sent = 0;
+  readonly #pendingMulticasts = new Set<PendingMulticast>();
+  #sentCount = 0;
   #isPaused = false;
   /** Whether sending has stopped. */
   #isLeaving = false;
   #hasLeft = false;
   #isReady = false;
   #hasWarnedOfState = false;
-  /** Whether the member has exited. */
   #hasExited = false;
   #failure: Error | null = null;
   /** Whether the failure has been thrown to the program. */
@@ -443,15 +447,15 @@ class Member<State> implements Group {
     this.#child = child;
     this.#state = state;
     let stderr = "";
-    let unfinished = "";
+    let partialStderrLine = "";
     child.on("error", ({ message }) => stderr = `Can't start mpcomm: ${message}`);
     child.on("close", (code, signal) => {
-      const reason = (stderr + unfinished).trim();
-      this.#end(reason || `mpcomm member has ended: ${signal ?? `exit code ${code}`}`);
+      const reason = (stderr + partialStderrLine).trim();
+      this.#handleExit(reason || `mpcomm member has ended: ${signal ?? `exit code ${code}`}`);
     });
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      const lines = (unfinished + text).split("\n");
-      unfinished = lines.pop()!;
+      const lines = (partialStderrLine + text).split("\n");
+      partialStderrLine = lines.pop()!;
       for (const line of lines) {
         // Pass warnings on to this program's operator.
         if (line.includes(" warning: ")) process.stderr.write(`${line}\n`);
@@ -460,7 +464,7 @@ class Member<State> implements Group {
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#receive(text));
     child.stdin.on("drain", () => this.#send());
-    child.stdin.on("error", () => {}); // The member has exited; the "close" handler reports that.
+    child.stdin.on("error", () => {}); // The member has exited; the "close" handler reports the exit.
     if (state !== null) this.#warnAboutState(state.first);
   }
 
@@ -485,9 +489,9 @@ class Member<State> implements Group {
       throw new RangeError(`A message has at most ${MAX_MESSAGE_BYTES} bytes, not ${length}`);
     }
     const multicast = isText ? message : { base64: Buffer.from(message).toString("base64") };
-    if (this.#isLeaving) throw this.#failure ?? new Error(HAS_LEFT);
+    if (this.#isLeaving) throw this.#failure ?? new Error(LEFT_GROUP_MESSAGE);
     return await new Promise((resolve, reject) => {
-      this.#requests.add({ line: JSON.stringify({ multicast }), resolve, reject });
+      this.#pendingMulticasts.add({ line: JSON.stringify({ multicast }), resolve, reject });
       this.#send();
     });
   }
@@ -508,22 +512,22 @@ class Member<State> implements Group {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<GroupEvent> {
     for (;;) {
-      while (this.#next < this.#lines.length) {
-        const line = this.#lines[this.#next]!;
+      while (this.#nextIndex < this.#lines.length) {
+        const line = this.#lines[this.#nextIndex]!;
         // If restore or snapshot throws, the next loop retries it: the program can't continue
         // without it.
         if (line.event === "restore") await this.#restore(line);
         else if (line.event === "snapshot-wanted") await this.#sendSnapshot();
         else if (line.event === "ready") this.#isReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
-        this.#next++;
+        this.#nextIndex++;
         if (line.event === "deliver") yield toDeliverEvent(line);
         else if (line.event !== "restore" && line.event !== "snapshot-wanted") yield toEvent(line);
       }
-      this.#lines = this.#later;
-      this.#next = 0;
-      this.#later = [];
-      this.#laterLength = 0;
+      this.#lines = this.#pendingLines;
+      this.#nextIndex = 0;
+      this.#pendingLines = [];
+      this.#pendingChars = 0;
       this.#child.stdout.resume();
       if (this.#lines.length > 0) continue;
       this.#throwFailure();
@@ -533,7 +537,7 @@ class Member<State> implements Group {
   }
 
   #nextWakeUp(): Promise<void> {
-    return new Promise((resolve) => this.#wake = resolve);
+    return new Promise((resolve) => this.#wakeIterator = resolve);
   }
 
   #throwFailure(): void {
@@ -544,20 +548,20 @@ class Member<State> implements Group {
 
   #receive(text: string): void {
     const lines = text.split("\n");
-    lines[0] = this.#unfinishedLine + lines[0];
-    this.#unfinishedLine = lines.pop()!;
+    lines[0] = this.#partialLine + lines[0];
+    this.#partialLine = lines.pop()!;
     try {
       for (const line of lines) this.#handleLine(JSON.parse(line));
     } catch {
-      this.#end("The program that was started isn't mpcomm");
+      this.#handleExit("The program that was started isn't mpcomm");
       this.#child.kill();
     }
-    this.#laterLength += text.length;
-    const isWaiting = this.#requests.size > 0 || this.#isLeaving;
+    this.#pendingChars += text.length;
+    const isWaiting = this.#pendingMulticasts.size > 0 || this.#isLeaving;
     const isAhead =
-      this.#laterLength > (this.#isReady ? READ_AHEAD_CHARS : CATCH_UP_READ_AHEAD_CHARS);
+      this.#pendingChars > (this.#isReady ? READ_AHEAD_CHARS : CATCH_UP_READ_AHEAD_CHARS);
     if (isAhead && !isWaiting) this.#child.stdout.pause();
-    this.#wake();
+    this.#wakeIterator();
   }
 
   #handleLine(line: Line): void {
@@ -567,24 +571,24 @@ class Member<State> implements Group {
     else if (line.event === "resume") {
       this.#isPaused = false;
       this.#send();
-    } else this.#later.push(line);
+    } else this.#pendingLines.push(line);
   }
 
   /** Writes pending multicasts until the member applies backpressure. */
   #send(): void {
     const { stdin, stdout } = this.#child;
-    for (const request of this.#requests) {
+    for (const request of this.#pendingMulticasts) {
       if (!this.#isLeaving && (this.#isPaused || stdin.writableNeedDrain)) {
         stdout.resume(); // Keep reading, or the `resume` event would never arrive.
         return;
       }
-      this.#requests.delete(request);
+      this.#pendingMulticasts.delete(request);
       if (stdin.writableCorked === 0) {
         stdin.cork(); // Batch the writes of one tick.
         process.nextTick(() => stdin.uncork());
       }
       stdin.write(`${request.line}\n`);
-      request.resolve(++this.#sent);
+      request.resolve(++this.#sentCount);
     }
   }
 
@@ -598,28 +602,31 @@ class Member<State> implements Group {
   async #sendSnapshot(): Promise<void> {
     if (this.#state === null) return;
     const state = encodeState(await this.#state.snapshot());
-    if (state.loss !== null) throw lossError(state.loss);
+    if (state.loss !== null) throw createLossError(state.loss);
     this.#warnAboutState(state);
     this.#child.stdin.write(`{"snapshot":${state.json}}\n`);
   }
 
-  /** Warns only once, since the program's `restore` may well convert such values back. */
-  #warnAboutState({ loss, change }: StateJson): void {
-    const flaw = loss ?? change;
-    if (flaw === null || this.#hasWarnedOfState) return;
+  /** Warns only once, since the program's `restore` may convert such values back. */
+  #warnAboutState({ loss, change }: EncodedState): void {
+    const unsupported = loss ?? change;
+    if (unsupported === null || this.#hasWarnedOfState) return;
     this.#hasWarnedOfState = true;
-    const reason = `the snapshot has ${flaw.what} at ${flaw.path}, which JSON doesn't preserve: ` +
+    const reason =
+      `the snapshot has ${unsupported.what} at ${unsupported.path}, which JSON doesn't preserve: ` +
       "restore will get something else";
     process.stderr.write(`mpcomm: warning: ${reason}\n`);
-    this.#later.push({ event: "warning", reason });
+    this.#pendingLines.push({ event: "warning", reason });
   }
 
-  #end(reason: string): void {
+  #handleExit(reason: string): void {
     if (!this.#hasLeft) this.#failure ??= new Error(reason);
-    for (const { reject } of this.#requests) reject(this.#failure ?? new Error(HAS_LEFT));
+    for (const { reject } of this.#pendingMulticasts) {
+      reject(this.#failure ?? new Error(LEFT_GROUP_MESSAGE));
+    }
     this.#hasExited = true;
     this.#isLeaving = true;
-    this.#wake();
+    this.#wakeIterator();
   }
 }
 

@@ -5,10 +5,10 @@
 
 import type { Millis } from "../../base/process.ts";
 
-/** Numbers the processes of a run from 0. A restarted member is a new process. */
+/** Identifies a process of a run, counting from 0. A restarted member is a new process. */
 export type ProcessNumber = number;
 
-/** Numbers the messages of a run from 1. */
+/** Identifies a message of a run, counting from 1. */
 export type MessageNumber = number;
 
 /**
@@ -103,10 +103,7 @@ export type MemberEvent = UntimedEvent & { readonly at: Millis };
 /** The events of a run, in chronological order. */
 export type MemberHistory = readonly MemberEvent[];
 
-/**
- * Two diverged sequences whose members can reach each other may both continue for at most this
- * long.
- */
+/** The maximum time that two diverged groups may keep running once they can communicate. */
 export const SPLIT_DETECTED_WITHIN_MS: Millis = 10_000;
 
 /** Returns a label for each process, such as `b#4`. */

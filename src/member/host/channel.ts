@@ -5,7 +5,6 @@ import type { Snapshot } from "../protocol/replica_log.ts";
 /** The maximum size of a request. Snapshots can be large. */
 export const MAX_REQUEST_BYTES = 256 * 2 ** 20;
 
-/** Handles the requests of a program. */
 export interface RequestHandler {
   /** Multicasts a message. The caller must not modify `content` afterwards. */
   multicast(isText: boolean, content: Uint8Array): void;
@@ -32,11 +31,10 @@ export interface Channel {
   receive(bytes: Uint8Array): void;
   /** Signals the end of the program's input. */
   end(): void;
-  /** @param isSelf Whether this program sent the message. */
+  /** Encodes a delivered message. `isSelf` is true if this program sent it. */
   deliver(sender: string, seq: number, isText: boolean, content: Uint8Array, isSelf: boolean): void;
-  restore(snapshot: Snapshot | null, own: number): void;
+  restore(snapshot: Snapshot | null, ownCount: number): void;
   writeEvent(event: ChannelEvent): void;
-  /** The size of the buffered output. */
   readonly bufferedBytes: number;
   /** Removes and returns the buffered output. */
   take(): Uint8Array;

@@ -15,7 +15,7 @@ export interface Target {
 /** The result of querying one address. */
 export type Finding =
   | Answered
-  /** `unknown`: a process is running there, but reports no status. */
+  /** `unknown`: a process is running at the address, but reports no status. */
   | Target & { readonly kind: "unknown" | "unreachable"; readonly detail: string };
 
 /** A process that reported its status. */
@@ -24,9 +24,9 @@ export type Answered = Target & { readonly kind: "answered"; readonly status: St
 /**
  * The state of a whole group.
  *
- * - `running`: some view has responding members, and none of them is cut off.
+ * - `running`: some view has responding members, and all of them have a quorum.
  * - `split`: two groups of this name are running.
- * - `blocked`: processes respond, but none is in such a view.
+ * - `blocked`: processes respond, but no view has a quorum.
  * - `unknown`: processes are running, but none reports its status.
  * - `down`: no process responds.
  */
@@ -36,8 +36,8 @@ export interface SurveyOptions {
   /** The group's name; undefined accepts any. */
   readonly title: string | undefined;
   /**
-   * Whether the targets come from a file, which may write a member's address differently than the
-   * member does. If so, each name counts as one process unless two respond.
+   * Whether the targets come from a members file. The file and the member may spell an address
+   * differently, so each name then counts as one process unless two respond.
    */
   readonly isFromFile: boolean;
   /** Sends `status` to an address. */
@@ -54,19 +54,21 @@ export class GroupSurvey {
    */
   static async take(targets: readonly Target[], options: SurveyOptions): Promise<GroupSurvey> {
     const findings: Finding[] = [];
-    const asked = new Set<string>();
+    const queriedKeys = new Set<string>();
     const isNew = ({ name, address }: Target): boolean => {
       const key = `${name} ${formatAddress(address)}`;
-      if (asked.has(key)) return false;
-      asked.add(key);
+      if (queriedKeys.has(key)) return false;
+      queriedKeys.add(key);
       return true;
     };
-    let next = targets.filter(isNew);
-    while (next.length > 0) {
-      for (const finding of await Promise.all(next.map((target) => probe(target, options)))) {
-        add(findings, finding, options.isFromFile);
+    let nextTargets = targets.filter(isNew);
+    while (nextTargets.length > 0) {
+      for (
+        const finding of await Promise.all(nextTargets.map((target) => probe(target, options)))
+      ) {
+        addFinding(findings, finding, options.isFromFile);
       }
-      next = new GroupSurvey(findings).#unqueriedMembers.filter(isNew);
+      nextTargets = new GroupSurvey(findings).#unqueriedMembers.filter(isNew);
     }
     return new GroupSurvey(findings);
   }
@@ -87,14 +89,14 @@ export class GroupSurvey {
 
   /** The latest view of each group of this name, running ones first. */
   get views(): ReportedView[] {
-    const running = latestViews(this.#running);
-    const others = latestViews(this.answered)
+    const running = findLatestViews(this.#runningMembers);
+    const blockedViews = findLatestViews(this.answered)
       .filter(({ group }) => !running.some((view) => view.group === group));
-    return [...running, ...others];
+    return [...running, ...blockedViews];
   }
 
   get health(): Health {
-    const running = latestViews(this.#running);
+    const running = findLatestViews(this.#runningMembers);
     if (running.length > 0) return running.length > 1 ? "split" : "running";
     if (this.answered.length > 0) return "blocked";
     return this.findings.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
@@ -122,23 +124,23 @@ export class GroupSurvey {
 
   /** Returns why the named process must not be declared dead, or null if it may be. */
   objectionToRemoving(name: string): string | null {
-    const sameName = this.findings.filter((finding) => finding.name === name);
-    for (const finding of sameName) {
-      const where = formatAddress(finding.address);
+    const sameNameFindings = this.findings.filter((finding) => finding.name === name);
+    for (const finding of sameNameFindings) {
+      const addressText = formatAddress(finding.address);
       if (finding.kind === "unknown") {
-        return `A process answers at ${where}, the address of ${name}: ${finding.detail}`;
+        return `A process answers at ${addressText}, the address of ${name}: ${finding.detail}`;
       }
       // A member may itself wait for an earlier process of its name.
-      const isTarget = finding.kind === "answered" && !this.#isSuccessor(finding) &&
+      const isRunning = finding.kind === "answered" && !this.#isReplacement(finding) &&
         !finding.status.waitingFor.includes(name);
-      if (isTarget) {
-        return `${name} is running at ${where}: stop it instead`;
+      if (isRunning) {
+        return `${name} is running at ${addressText}: stop it instead`;
       }
     }
-    if (sameName.length === 0 && !this.missing.includes(name)) {
+    if (sameNameFindings.length === 0 && !this.missing.includes(name)) {
       return `The group has no member called ${name}`;
     }
-    const running = this.#running;
+    const running = this.#runningMembers;
     const witness = this.withSilentMember(name).find((member) => running.includes(member));
     return witness === undefined ? null : `${name} is still reachable from ${witness.name}`;
   }
@@ -152,7 +154,7 @@ export class GroupSurvey {
   }
 
   /** Returns whether the process is a joiner that reuses the name of a suspected process. */
-  #isSuccessor({ name, status: { state, id, reason } }: Answered): boolean {
+  #isReplacement({ name, status: { state, id, reason } }: Answered): boolean {
     const isInView = this.answered.some(({ status }) =>
       status.view?.members.some((member) => member.id === id)
     );
@@ -165,10 +167,10 @@ export class GroupSurvey {
   }
 
   /**
-   * The members of views that no process reports as cut off. Each member monitors only a few
-   * others, so it may not have noticed that its view has lost its majority.
+   * The members of views in which no process reports a lost quorum. Each member monitors only a few
+   * others, so a single member may not have noticed the loss.
    */
-  get #running(): Answered[] {
+  get #runningMembers(): Answered[] {
     const isBlocked = ({ group, number }: ReportedView) =>
       this.answered.some(({ status: { view, waitingFor } }) =>
         view?.group === group && view.number === number && waitingFor.length > 0
@@ -185,33 +187,35 @@ export class GroupSurvey {
 }
 
 async function probe(target: Target, { ask, title }: SurveyOptions): Promise<Finding> {
-  const answer = await ask(target.address);
-  if (answer.type === "unreachable") {
-    return { ...target, kind: "unreachable", detail: answer.reason };
+  const reply = await ask(target.address);
+  if (reply.type === "unreachable") {
+    return { ...target, kind: "unreachable", detail: reply.reason };
   }
-  if (answer.type !== "status") {
-    const detail = answer.type === "error" ? answer.reason : `it answered ${answer.type}`;
+  if (reply.type !== "status") {
+    const detail = reply.type === "error" ? reply.reason : `it answered ${reply.type}`;
     return { ...target, kind: "unknown", detail };
   }
-  if (title !== undefined && answer.title !== title) {
+  if (title !== undefined && reply.title !== title) {
     return { ...target, kind: "unreachable", detail: "a member of another group is there" };
   }
-  if (answer.name !== target.name) {
-    return { ...target, kind: "unreachable", detail: `${answer.name} is at this address` };
+  if (reply.name !== target.name) {
+    return { ...target, kind: "unreachable", detail: `${reply.name} is at this address` };
   }
-  return { ...target, kind: "answered", status: answer };
+  return { ...target, kind: "answered", status: reply };
 }
 
 /** Adds a finding, unless it duplicates a known process under another address. */
-function add(findings: Finding[], finding: Finding, isFromFile: boolean): void {
-  const sameName = findings.filter(({ name }) => name === finding.name);
-  const unanswered = isFromFile ? sameName.find(({ kind }) => kind !== "answered") : undefined;
+function addFinding(findings: Finding[], finding: Finding, isFromFile: boolean): void {
+  const sameNameFindings = findings.filter(({ name }) => name === finding.name);
+  const unanswered = isFromFile
+    ? sameNameFindings.find(({ kind }) => kind !== "answered")
+    : undefined;
   if (finding.kind !== "answered") {
     if (unanswered === undefined) findings.push(finding);
     return;
   }
   const { id } = finding.status;
-  if (sameName.some((other) => other.kind === "answered" && other.status.id === id)) return;
+  if (sameNameFindings.some((other) => other.kind === "answered" && other.status.id === id)) return;
   if (unanswered?.kind === "unreachable") findings[findings.indexOf(unanswered)] = finding;
   else findings.push(finding);
 }
@@ -220,17 +224,17 @@ function add(findings: Finding[], finding: Finding, isFromFile: boolean): void {
  * Returns the latest view of each group that these processes are in. Views without a common member
  * count as two groups even under one group number, as happens after a live member was removed.
  */
-function latestViews(processes: readonly Answered[]): ReportedView[] {
+function findLatestViews(processes: readonly Answered[]): ReportedView[] {
   const views = processes.flatMap(({ status }) => status.view ?? [])
     .sort((a, b) => b.number - a.number);
   const latest: ReportedView[] = [];
   for (const view of views) {
-    if (!latest.some((later) => continues(later, view))) latest.push(view);
+    if (!latest.some((later) => isContinuation(later, view))) latest.push(view);
   }
   return latest;
 }
 
-function continues(later: ReportedView, earlier: ReportedView): boolean {
+function isContinuation(later: ReportedView, earlier: ReportedView): boolean {
   return later.group === earlier.group &&
     later.members.some(({ id }) => earlier.members.some((member) => member.id === id));
 }

@@ -21,36 +21,36 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** The prefixes of a multicast request as most JSON libraries write it, for the fast path. */
 const MULTICAST_PREFIXES = ['{"multicast":"', '{"multicast": "'].map((text) => Buffer.from(text));
-const END = Buffer.from('"}');
+const MULTICAST_SUFFIX = Buffer.from('"}');
 
-/** Match the start of a snapshot request and of a multicast request. */
-const SNAPSHOT = /^\{\s*"snapshot"\s*:/;
-const MULTICAST = /^\{\s*"multicast"\s*:/;
-const PREFIX_BYTES = 100;
+/** Patterns for the start of a snapshot request and of a multicast request. */
+const SNAPSHOT_PATTERN = /^\{\s*"snapshot"\s*:/;
+const MULTICAST_PATTERN = /^\{\s*"multicast"\s*:/;
+const INTENT_PREFIX_BYTES = 100;
 
 /** The bytes that need no escaping in JSON. */
-const PLAIN = printableAscii('"', "\\");
+const UNESCAPED_BYTES = printableAscii('"', "\\");
 
 export class JsonChannel implements Channel {
-  readonly #requests: RequestHandler;
-  readonly #lines = new LineBuffer();
+  readonly #handler: RequestHandler;
+  readonly #output = new LineBuffer();
   /** The chunks of the current, incomplete line. */
   #chunks: Uint8Array[] = [];
   #chunkBytes = 0;
-  #line = 0;
+  #lineNumber = 0;
   /** The cached prefix of a `deliver` line, by sender. */
-  readonly #deliver = new Map<string, string>();
+  readonly #deliverPrefixes = new Map<string, string>();
 
-  constructor(requests: RequestHandler) {
-    this.#requests = requests;
+  constructor(handler: RequestHandler) {
+    this.#handler = handler;
   }
 
   get bufferedBytes(): number {
-    return this.#lines.length;
+    return this.#output.length;
   }
 
   take(): Uint8Array {
-    return this.#lines.take();
+    return this.#output.take();
   }
 
   receive(bytes: Uint8Array): void {
@@ -64,12 +64,14 @@ export class JsonChannel implements Channel {
         this.#chunkBytes += chunk.length;
         return;
       }
-      this.#line++;
+      this.#lineNumber++;
       if (isTooLong) {
-        const prefix = decoder.decode((this.#chunks[0] ?? chunk).subarray(0, PREFIX_BYTES));
-        this.#refuse(`a line has at most ${MAX_REQUEST_BYTES} bytes`, guessIntent(prefix));
+        const prefix = decoder.decode((this.#chunks[0] ?? chunk).subarray(0, INTENT_PREFIX_BYTES));
+        this.#reject(`a line has at most ${MAX_REQUEST_BYTES} bytes`, guessIntent(prefix));
       } else {
-        this.#read(this.#chunks.length === 0 ? chunk : Buffer.concat([...this.#chunks, chunk]));
+        this.#handleLine(
+          this.#chunks.length === 0 ? chunk : Buffer.concat([...this.#chunks, chunk]),
+        );
       }
       this.#chunks = [];
       this.#chunkBytes = 0;
@@ -89,11 +91,11 @@ export class JsonChannel implements Channel {
     content: Uint8Array,
     isSelf: boolean,
   ): void {
-    const lines = this.#lines;
-    let prefix = this.#deliver.get(sender);
+    const lines = this.#output;
+    let prefix = this.#deliverPrefixes.get(sender);
     if (prefix === undefined) {
       prefix = `{"event":"deliver","sender":${JSON.stringify(sender)},"seq":`;
-      this.#deliver.set(sender, prefix);
+      this.#deliverPrefixes.set(sender, prefix);
     }
     lines.text(prefix);
     lines.number(seq);
@@ -102,25 +104,25 @@ export class JsonChannel implements Channel {
       return lines.text(`,"base64":"${Buffer.from(content).toString("base64")}"}\n`);
     }
     lines.text(',"text":"');
-    if (lines.plain(content, PLAIN)) lines.text('"}\n');
+    if (lines.plain(content, UNESCAPED_BYTES)) lines.text('"}\n');
     else lines.text(`${JSON.stringify(decoder.decode(content)).slice(1)}}\n`);
   }
 
-  restore(snapshot: Snapshot | null, own: number): void {
-    const lines = this.#lines;
+  restore(snapshot: Snapshot | null, ownCount: number): void {
+    const lines = this.#output;
     lines.text('{"event":"restore",');
     if (snapshot === null) lines.text('"snapshot":null');
     else if (snapshot.isJson) lines.text(`"snapshot":${decoder.decode(snapshot.content)}`);
     else lines.text(`"base64":"${Buffer.from(snapshot.content).toString("base64")}"`);
-    lines.text(`,"own":${own}}\n`);
+    lines.text(`,"own":${ownCount}}\n`);
   }
 
   writeEvent(event: ChannelEvent): void {
-    this.#lines.text(`${JSON.stringify(event)}\n`);
+    this.#output.text(`${JSON.stringify(event)}\n`);
   }
 
-  #refuse(reason: string, ...intent: [("message" | "snapshot")?]): void {
-    this.#requests.refuse(`line ${this.#line}: ${reason}`, ...intent);
+  #reject(reason: string, ...intent: [("message" | "snapshot")?]): void {
+    this.#handler.refuse(`line ${this.#lineNumber}: ${reason}`, ...intent);
   }
 
   #multicastBase64(base64: string): void {
@@ -128,25 +130,25 @@ export class JsonChannel implements Channel {
     try {
       content = Uint8Array.fromBase64(base64);
     } catch {
-      return this.#refuse("this isn't base64", "message");
+      return this.#reject("this isn't base64", "message");
     }
-    this.#requests.multicast(false, content);
+    this.#handler.multicast(false, content);
   }
 
-  #read(line: Uint8Array): void {
+  #handleLine(line: Uint8Array): void {
     if (!isUtf8(line)) {
-      return this.#refuse(
+      return this.#reject(
         'this isn\'t UTF-8; send bytes as {"multicast":{"base64":TEXT}}',
         guessIntent(decoder.decode(line)),
       );
     }
-    const content = parsePlainMulticast(line);
-    if (content !== null) return this.#requests.multicast(true, content);
+    const content = parseUnescapedMulticast(line);
+    if (content !== null) return this.#handler.multicast(true, content);
     const text = decoder.decode(line).trim(); // `trim` also removes a byte order mark.
     if (text === "") return;
     const state = extractSnapshot(text);
     if (state !== null) {
-      return this.#requests.snapshot({ isJson: true, content: encoder.encode(state) });
+      return this.#handler.snapshot({ isJson: true, content: encoder.encode(state) });
     }
     let value: unknown;
     try {
@@ -154,30 +156,30 @@ export class JsonChannel implements Channel {
     } catch (error) {
       const intent = guessIntent(text);
       const reason = intent === "snapshot" ? `: ${(error as Error).message}` : "";
-      return this.#refuse(
+      return this.#reject(
         `this isn't a JSON object${reason}, but one of these is expected: ${VALID_REQUESTS}`,
         intent,
       );
     }
     const { multicast, snapshot, leave } = Object(value);
-    if ([multicast, snapshot, leave].filter((each) => each !== undefined).length > 1) {
+    if ([multicast, snapshot, leave].filter((field) => field !== undefined).length > 1) {
       const intent = multicast === undefined ? "snapshot" : "message";
-      this.#refuse("a line may have only one request", intent);
+      this.#reject("a line may have only one request", intent);
     } else if (typeof multicast === "string") {
-      this.#requests.multicast(true, encoder.encode(multicast));
+      this.#handler.multicast(true, encoder.encode(multicast));
     } else if (typeof Object(multicast).base64 === "string") {
       this.#multicastBase64(multicast.base64);
     } else if (multicast !== undefined) {
-      this.#refuse(
+      this.#reject(
         'multicast takes a string or {"base64":TEXT}; encode other values as JSON in a string',
         "message",
       );
     } else if (snapshot !== undefined) {
       const content = encoder.encode(JSON.stringify(snapshot));
-      this.#requests.snapshot({ isJson: true, content });
+      this.#handler.snapshot({ isJson: true, content });
     } else if (leave === true) {
-      this.#requests.leave();
-    } else this.#refuse(`one of these is expected: ${VALID_REQUESTS}`);
+      this.#handler.leave();
+    } else this.#reject(`one of these is expected: ${VALID_REQUESTS}`);
   }
 }
 
@@ -185,14 +187,15 @@ export class JsonChannel implements Channel {
  * The fast path: returns the text of a multicast request that has no escapes, or null for any other
  * line.
  */
-function parsePlainMulticast(line: Uint8Array): Uint8Array | null {
+function parseUnescapedMulticast(line: Uint8Array): Uint8Array | null {
   for (const prefix of MULTICAST_PREFIXES) {
     const start = prefix.length;
-    if (line.length < start + END.length || !startsWith(line, prefix)) continue;
-    const end = line.length - END.length;
-    const isPlain = line.indexOf(QUOTE, start) === end && line[end + 1] === END[1] &&
+    if (line.length < start + MULTICAST_SUFFIX.length || !startsWith(line, prefix)) continue;
+    const end = line.length - MULTICAST_SUFFIX.length;
+    const isUnescaped = line.indexOf(QUOTE, start) === end &&
+      line[end + 1] === MULTICAST_SUFFIX[1] &&
       line.indexOf(BACKSLASH, start) === -1;
-    return isPlain ? line.subarray(start, end) : null;
+    return isUnescaped ? line.subarray(start, end) : null;
   }
   return null;
 }
@@ -202,7 +205,7 @@ function parsePlainMulticast(line: Uint8Array): Uint8Array | null {
  * preserve key order. Returns null if the line contains anything else.
  */
 function extractSnapshot(line: string): string | null {
-  const [prefix] = SNAPSHOT.exec(line) ?? [];
+  const [prefix] = SNAPSHOT_PATTERN.exec(line) ?? [];
   if (prefix === undefined || !line.endsWith("}")) return null;
   const state = line.slice(prefix.length, -1).trim();
   try {
@@ -215,8 +218,8 @@ function extractSnapshot(line: string): string | null {
 
 /** Guesses which kind of request a malformed line was meant to be. */
 function guessIntent(line: string): "message" | "snapshot" | undefined {
-  if (MULTICAST.test(line)) return "message";
-  return SNAPSHOT.test(line) ? "snapshot" : undefined;
+  if (MULTICAST_PATTERN.test(line)) return "message";
+  return SNAPSHOT_PATTERN.test(line) ? "snapshot" : undefined;
 }
 
 function startsWith(line: Uint8Array, prefix: Uint8Array): boolean {

@@ -15,9 +15,9 @@ import type { Phase } from "./program_readiness.ts";
  * How long a member with a full log pauses the group before it leaves. Meanwhile its program may
  * still answer, and the member learns whether other logs are full too.
  */
-const GRACE_MS = 3000;
+const FULL_LOG_GRACE_MS = 3000;
 
-const HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
+const SNAPSHOT_HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
   "--from-now-on if they have no state";
 
 export interface LogActions {
@@ -28,42 +28,45 @@ export interface LogActions {
 
 export class LogLimit {
   readonly #actions: LogActions;
-  readonly #full: PersistentFault;
+  readonly #fullLogReporter: PersistentFault;
   #hasWarned = false;
 
   constructor(actions: LogActions) {
     this.#actions = actions;
-    this.#full = new PersistentFault((reason) => actions.stop(reason), GRACE_MS);
+    this.#fullLogReporter = new PersistentFault(
+      (reason) => actions.stop(reason),
+      FULL_LOG_GRACE_MS,
+    );
   }
 
-  /** Must be called at the end of each turn. */
+  /** Must be called after each iteration of the host's event loop. */
   check(group: ProgramGroup, phase: Phase): void {
     if (!group.isSnapshotOverdue) this.#hasWarned = false;
-    // A program that is loading hasn't seen the request yet.
+    // A program that is still loading hasn't seen the snapshot request yet.
     else if (!this.#hasWarned && phase === "ready") {
       this.#hasWarned = true;
       this.#actions.warn(
         `the program hasn't given a snapshot, so this member keeps ${
           formatMib(group.logBytes)
         } of ` +
-          `messages and will stop at ${formatMib(group.logBytesMax)}: ${HINT}`,
+          `messages and will stop at ${formatMib(group.logBytesMax)}: ${SNAPSHOT_HINT}`,
       );
     }
-    if (!group.isLogFull) return this.#full.set("");
+    if (!group.isLogFull) return this.#fullLogReporter.set("");
     const reason =
       "the program hasn't given a snapshot, and this member has reached its limit of " +
-      `${formatMib(group.logBytesMax)} of messages: ${HINT}`;
+      `${formatMib(group.logBytesMax)} of messages: ${SNAPSHOT_HINT}`;
     if (phase === "leaving") {
       if (group.queued > 0) this.#actions.stop(reason);
-    } else this.#full.set(phase !== "cut-off" && mayLeave(group) ? reason : "");
+    } else this.#fullLogReporter.set(phase !== "cut-off" && mayLeave(group) ? reason : "");
   }
 
   close(): void {
-    this.#full.set("");
+    this.#fullLogReporter.set("");
   }
 }
 
-/** Returns whether it is this member's turn to leave, and another member has the state. */
+/** Returns whether this member is the next to leave, and another member has the state. */
 function mayLeave({ hasOtherCopy, behind, self }: ProgramGroup): boolean {
   return hasOtherCopy && behind.at(-1) === self.name;
 }

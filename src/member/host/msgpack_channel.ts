@@ -26,34 +26,36 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export class MsgpackChannel implements Channel {
-  readonly #requests: RequestHandler;
+  readonly #handler: RequestHandler;
   /** Null after a framing error, when the start of the next request is unknown. */
   #reader: FrameReader | null = new FrameReader(MAX_REQUEST_BYTES);
   #frames: Uint8Array[] = [];
-  #waitingBytes = 0;
+  #bufferedBytes = 0;
 
-  constructor(requests: RequestHandler) {
-    this.#requests = requests;
+  constructor(handler: RequestHandler) {
+    this.#handler = handler;
   }
 
   get bufferedBytes(): number {
-    return this.#waitingBytes;
+    return this.#bufferedBytes;
   }
 
   take(): Uint8Array {
     const bytes = Buffer.concat(this.#frames);
     this.#frames = [];
-    this.#waitingBytes = 0;
+    this.#bufferedBytes = 0;
     return bytes;
   }
 
   receive(bytes: Uint8Array): void {
     this.#reader?.push(bytes);
-    for (let frame = this.#next(); frame !== undefined; frame = this.#next()) this.#read(frame);
+    for (let frame = this.#readFrame(); frame !== undefined; frame = this.#readFrame()) {
+      this.#handleFrame(frame);
+    }
   }
 
   end(): void {
-    if (this.#reader?.pendingBytes) this.#requests.refuse("the last request was truncated");
+    if (this.#reader?.pendingBytes) this.#handler.refuse("the last request was truncated");
   }
 
   deliver(
@@ -67,13 +69,13 @@ export class MsgpackChannel implements Channel {
     this.#write({ event: "deliver", sender, seq, ...(isSelf ? { self: true } : {}), ...body });
   }
 
-  restore(snapshot: Snapshot | null, own: number): void {
+  restore(snapshot: Snapshot | null, ownCount: number): void {
     const value = snapshot === null
       ? null
       : snapshot.isJson
       ? JSON.parse(decoder.decode(snapshot.content))
       : snapshot.content;
-    this.#write({ event: "restore", snapshot: value, own });
+    this.#write({ event: "restore", snapshot: value, own: ownCount });
   }
 
   writeEvent(event: ChannelEvent): void {
@@ -83,16 +85,16 @@ export class MsgpackChannel implements Channel {
   #write(value: object): void {
     const frame = frameBody(encodeValue(value, MAX_DEPTH));
     this.#frames.push(frame);
-    this.#waitingBytes += frame.length;
+    this.#bufferedBytes += frame.length;
   }
 
-  #next(): Uint8Array | undefined {
+  #readFrame(): Uint8Array | undefined {
     try {
       return this.#reader?.read();
     } catch (error) {
       this.#reader = null;
-      this.#requests.refuse(`${(error as Error).message}: length-prefixed msgpack is expected`);
-      this.#requests.leave();
+      this.#handler.refuse(`${(error as Error).message}: length-prefixed msgpack is expected`);
+      this.#handler.leave();
       return undefined;
     }
   }
@@ -102,28 +104,28 @@ export class MsgpackChannel implements Channel {
     try {
       json = JSON.stringify(snapshot, rejectNonJson);
     } catch (error) {
-      return this.#requests.refuse((error as Error).message, "snapshot");
+      return this.#handler.refuse((error as Error).message, "snapshot");
     }
-    this.#requests.snapshot({ isJson: true, content: encoder.encode(json) });
+    this.#handler.snapshot({ isJson: true, content: encoder.encode(json) });
   }
 
-  #read(frame: Uint8Array): void {
+  #handleFrame(frame: Uint8Array): void {
     let value: unknown;
     try {
       value = decodeValue(frame, MAX_DEPTH);
     } catch (error) {
-      return this.#requests.refuse((error as Error).message);
+      return this.#handler.refuse((error as Error).message);
     }
     const { multicast, snapshot, leave } = Object(value);
     if (typeof multicast === "string") this.#multicastText(multicast, frame);
-    else if (multicast instanceof Uint8Array) this.#requests.multicast(false, multicast);
+    else if (multicast instanceof Uint8Array) this.#handler.multicast(false, multicast);
     else if (snapshot instanceof Uint8Array) {
-      this.#requests.snapshot({ isJson: false, content: snapshot });
+      this.#handler.snapshot({ isJson: false, content: snapshot });
     } else if (snapshot !== undefined) this.#handleSnapshot(snapshot);
-    else if (leave === true) this.#requests.leave();
+    else if (leave === true) this.#handler.leave();
     else {
       const intent = multicast === undefined ? undefined : "message";
-      this.#requests.refuse(
+      this.#handler.refuse(
         `one of these is expected: ${VALID_REQUESTS}; TEXT may be a binary`,
         intent,
       );
@@ -135,8 +137,8 @@ export class MsgpackChannel implements Channel {
     // The msgpack library silently replaces invalid UTF-8, so compare with the raw frame.
     const isText = !text.includes(REPLACEMENT_CHARACTER) ||
       Buffer.from(frame).includes(Buffer.from(content));
-    if (isText) this.#requests.multicast(true, content);
-    else this.#requests.refuse("this text isn't UTF-8; send bytes as a binary", "message");
+    if (isText) this.#handler.multicast(true, content);
+    else this.#handler.refuse("this text isn't UTF-8; send bytes as a binary", "message");
   }
 }
 

@@ -1,17 +1,17 @@
-/** Delays a report until its cause has persisted for a while. */
+/** Reports a fault only if it persists for a given time. */
 
-const REPORT_AFTER_MS = 5000;
+const DEFAULT_DELAY_MS = 5000;
 
 export class PersistentFault {
   readonly #report: (reason: string) => void;
-  readonly #afterMs: number;
+  readonly #delayMs: number;
   #reason = "";
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** `report` is called once for each reason that persists for `afterMs`. */
-  constructor(report: (reason: string) => void, afterMs = REPORT_AFTER_MS) {
+  /** `report` is called once for each reason that persists for `delayMs`. */
+  constructor(report: (reason: string) => void, delayMs = DEFAULT_DELAY_MS) {
     this.#report = report;
-    this.#afterMs = afterMs;
+    this.#delayMs = delayMs;
   }
 
   /** Sets the current fault; an empty reason clears it. */
@@ -19,6 +19,6 @@ export class PersistentFault {
     if (reason === this.#reason) return;
     this.#reason = reason;
     clearTimeout(this.#timer);
-    if (reason !== "") this.#timer = setTimeout(() => this.#report(reason), this.#afterMs);
+    if (reason !== "") this.#timer = setTimeout(() => this.#report(reason), this.#delayMs);
   }
 }

@@ -30,16 +30,16 @@ import { type Phase, ProgramReadiness, type Start } from "./program_readiness.ts
 const MAX_MESSAGE_BYTES = 1_000_000;
 
 /**
- * Flow control on the send queue. The program gets `pause` above the first mark and `resume` below
- * the second. Above the third, the member stops reading the program's input.
+ * Flow control on the send queue. The program gets `pause` above `PAUSE_BYTES` and `resume` below
+ * `RESUME_BYTES`. Above `STOP_READING_BYTES`, the member stops reading the program's input.
  */
 const PAUSE_BYTES = 2 ** 20;
 const RESUME_BYTES = 2 ** 18;
 const STOP_READING_BYTES = 64 * 2 ** 20;
 
 /**
- * The member fails at this queue size. It is only reached while input is still being read for a
- * missing snapshot.
+ * The member fails at this queue size. The queue only gets this long while the member keeps reading
+ * input because it needs a snapshot.
  */
 const MAX_QUEUED_BYTES = 2 ** 30;
 
@@ -50,7 +50,7 @@ const WAITING_EVENT_DELAY_MS = 1000;
 const SNAPSHOT_RETRY_MS = 5000;
 
 /** How long a leaving member with unsent messages waits for its manager. */
-const MANAGER_WAIT_MS = 5000;
+const MANAGER_TIMEOUT_MS = 5000;
 
 export type ChannelFormat = "json" | "msgpack";
 
@@ -81,7 +81,7 @@ export interface ProgramMemberOptions
   /** See `ProgramGroupOptions`. */
   readonly logBytes?: number;
   /**
-   * How far a joiner's backlog may exceed its catch-up before the joiner fails.
+   * How far a joiner's backlog may exceed its initial size before the joiner fails.
    *
    * @default {256 MiB}
    */
@@ -140,34 +140,34 @@ export class ProgramMember implements Program, RequestHandler {
   readonly #channel: Channel;
   readonly #output: ProgramOutput;
   readonly #readiness: ProgramReadiness;
-  readonly #ended = Promise.withResolvers<void>();
-  /** Null until the manager has answered. Meanwhile, the program's messages wait in `#early`. */
+  readonly #stopRequested = Promise.withResolvers<void>();
+  /**
+   * Null until the manager has answered. Meanwhile, the program's messages wait in
+   * `#earlyMessages`.
+   */
   #host: NamedGroupHost<ProgramGroup> | null = null;
-  readonly #early = new EarlyMessages();
-  #opening: Promise<void> = Promise.resolve();
-  readonly #stopOpening = new AbortController();
+  readonly #earlyMessages = new EarlyMessageQueue();
+  #openPromise: Promise<void> = Promise.resolve();
+  readonly #openController = new AbortController();
   /** Resolves at the host's first warning, such as an unreachable manager. */
-  readonly #warned = Promise.withResolvers<void>();
+  readonly #firstWarning = Promise.withResolvers<void>();
   /**
    * Events held back until `listening`, which must come first but may have to wait for the manager.
    */
-  #withheld: ProgramEvent[] | null = [];
-  #closed: Promise<void> | undefined;
-  #members: readonly string[] = [];
+  #withheldEvents: ProgramEvent[] | null = [];
+  #closePromise: Promise<void> | undefined;
+  #memberNames: readonly string[] = [];
   #isPaused = false;
-  /**
-   * Whether the group has been asked to wait for this member; null forces the next update to be
-   * sent.
-   */
+  /** Whether this member has asked the group to wait; null forces the next update to be sent. */
   #isBlocking: boolean | null = false;
   /** Whether the program has been sent its last event. */
   #isFinished = false;
   #waitingTimer: ReturnType<typeof setTimeout> | undefined;
-  readonly #slowReading = new PersistentFault((reason) => this.#warn(reason));
-  readonly #heldMessages = new PersistentFault((reason) => this.#warn(reason));
+  readonly #slowReaderWarning = new PersistentFault((reason) => this.#warn(reason));
+  readonly #heldMessagesWarning = new PersistentFault((reason) => this.#warn(reason));
   readonly #logLimit = new LogLimit({
     warn: (reason) => this.#warn(reason),
-    stop: (reason) => this.#stop(reason),
+    stop: (reason) => this.#failAndLeave(reason),
   });
   #snapshotTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -191,7 +191,7 @@ export class ProgramMember implements Program, RequestHandler {
     this.#channel = options.format === "json" ? new JsonChannel(this) : new MsgpackChannel(this);
     this.#output = new ProgramOutput(options.output, this.#channel, {
       progress: () => this.#updateBackpressure(),
-      tooSlow: (reason) => this.#stop(reason),
+      tooSlow: (reason) => this.#failAndLeave(reason),
     }, options.catchUpSlackBytes);
     this.#readiness = new ProgramReadiness(this.#output, {
       announce: (start) => this.#emit({ event: "ready", start }),
@@ -201,7 +201,7 @@ export class ProgramMember implements Program, RequestHandler {
 
   /** Resolves when the program asks to leave or exits, or when the member fails. */
   get ended(): Promise<void> {
-    return this.#ended.promise;
+    return this.#stopRequested.promise;
   }
 
   /** Available after `onStart`. */
@@ -220,7 +220,7 @@ export class ProgramMember implements Program, RequestHandler {
    * failure} if anything was lost.
    */
   close(): Promise<void> {
-    return this.#closed ??= this.#close();
+    return this.#closePromise ??= this.#close();
   }
 
   // --- Requests
@@ -229,7 +229,7 @@ export class ProgramMember implements Program, RequestHandler {
     if (this.#readiness.phase === "leaving") {
       return this.refuse("a member that is leaving can't send anything");
     }
-    const sender = this.#sender;
+    const sender = this.#messageQueue;
     if (content.length <= MAX_MESSAGE_BYTES) return sender.submit(isText, content);
     this.refuse(
       `message ${
@@ -251,12 +251,12 @@ export class ProgramMember implements Program, RequestHandler {
 
   leave(): void {
     this.#readiness.leave();
-    this.#ended.resolve();
+    this.#stopRequested.resolve();
   }
 
   refuse(reason: string, intent?: "message" | "snapshot"): void {
     this.#emit({ event: "error", reason });
-    if (intent === "message") this.#sender.skip();
+    if (intent === "message") this.#messageQueue.skip();
     if (intent !== "snapshot" || !this.#host?.group.rejectSnapshot()) return;
     clearTimeout(this.#snapshotTimer);
     this.#snapshotTimer = setTimeout(() => {
@@ -272,8 +272,8 @@ export class ProgramMember implements Program, RequestHandler {
     this.#output.collect();
   }
 
-  restore(snapshot: Snapshot | null, own: number): void {
-    if (!this.#isFinished) this.#channel.restore(snapshot, own);
+  restore(snapshot: Snapshot | null, ownCount: number): void {
+    if (!this.#isFinished) this.#channel.restore(snapshot, ownCount);
   }
 
   requestSnapshot(): void {
@@ -283,13 +283,14 @@ export class ProgramMember implements Program, RequestHandler {
   onEvent(event: NamedGroupEvent): void {
     switch (event.type) {
       case "bootstrap":
-        return this.#bootstrap();
+        return this.#applyBootstrapPolicy();
       case "view": {
         const { number, members, joined, departed } = event;
-        this.#members = members;
+        this.#memberNames = members;
         clearTimeout(this.#waitingTimer);
         this.#emit({ event: "view", number, members, joined, departed });
-        // A member with a full log stays until a message shows that this one has received the state.
+        // Another member with a full log can only leave once it knows that this member has the
+        // state. Any message proves that, so force a flow control update.
         const { logBytes, logBytesMax } = this.#host!.group;
         if (logBytes >= logBytesMax) this.#isBlocking = null;
         this.#readiness.enter();
@@ -309,7 +310,7 @@ export class ProgramMember implements Program, RequestHandler {
       }
       case "outside": {
         this.#readiness.cutOff(true);
-        const from = this.#members.filter((name) => name !== this.#options.name);
+        const from = this.#memberNames.filter((name) => name !== this.#options.name);
         // If there were no other members, this one was never in the group.
         if (from.length > 0) this.#emit({ event: "cut-off", from, reason: "admission" });
         return;
@@ -328,30 +329,30 @@ export class ProgramMember implements Program, RequestHandler {
   // --- Private
 
   /** The queue for the program's messages. */
-  get #sender(): MessageQueue {
-    return this.#host?.group ?? this.#early;
+  get #messageQueue(): MessageQueue {
+    return this.#host?.group ?? this.#earlyMessages;
   }
 
   async #open(): Promise<void> {
     const { input, output, stop } = this.#options;
-    output.on("error", () => this.#ended.resolve()); // The program has stopped reading.
+    output.on("error", () => this.#stopRequested.resolve()); // The program has stopped reading.
     const opened = this.#openHost();
     const stopped = Promise.withResolvers<void>();
     stop?.addEventListener("abort", () => stopped.resolve(), { once: true });
     if (stop?.aborted) stopped.resolve();
-    await Promise.race([opened, this.#warned.promise, stopped.promise]);
-    this.#opening = opened.catch((error) => {
-      if (!this.#stopOpening.signal.aborted) this.#fail(error);
+    await Promise.race([opened, this.#firstWarning.promise, stopped.promise]);
+    this.#openPromise = opened.catch((error) => {
+      if (!this.#openController.signal.aborted) this.#fail(error);
     });
     input.on("data", (bytes: Uint8Array) => this.#receive(() => this.#channel.receive(bytes)));
     const end = () => {
       this.#receive(() => this.#channel.end());
-      this.#sender.expectNoSnapshot();
+      this.#messageQueue.expectNoSnapshot();
       this.leave();
     };
     input.on("end", end);
     if (input.readableEnded) end(); // The program exited before the member was open.
-    input.on("error", () => this.#ended.resolve());
+    input.on("error", () => this.#stopRequested.resolve());
   }
 
   async #openHost(): Promise<void> {
@@ -362,7 +363,7 @@ export class ProgramMember implements Program, RequestHandler {
       largerDatagrams: true,
       isStrict: true,
       positionOf: (group) => group.position,
-      signal: this.#stopOpening.signal,
+      signal: this.#openController.signal,
       makeGroup: (context, network, now) =>
         new ProgramGroup(
           { ...context, order, failureTimeoutMs, keepsLog, logBytes, codec: stateCodec },
@@ -371,23 +372,27 @@ export class ProgramMember implements Program, RequestHandler {
           now,
         ),
       onListening: (address) => {
-        this.#withheld?.unshift({ event: "listening", name, address: formatAddress(address) });
-        this.#release();
+        this.#withheldEvents?.unshift({
+          event: "listening",
+          name,
+          address: formatAddress(address),
+        });
+        this.#releaseWithheldEvents();
         this.#options.onListening?.(address);
       },
       onStart: (_contacts, host) => {
         this.#host = host;
-        host.act((group) => this.#early.moveTo(group));
+        host.act((group) => this.#earlyMessages.moveTo(group));
         this.#options.onStart?.(this);
       },
-      onFellowBootstrap: () => this.#observeBootstrap(),
+      onFellowBootstrap: () => this.#handlePeerBootstrap(),
       onWarning: (reason) => {
         this.#warn(reason);
-        this.#warned.resolve();
+        this.#firstWarning.resolve();
       },
       onTurn: (group) => {
         this.#applyFlowControl(group.lacksSnapshot);
-        this.#watchPrograms(group);
+        this.#warnAboutSlowPrograms(group);
         this.#output.flush();
         this.#updateBackpressure();
       },
@@ -405,24 +410,24 @@ export class ProgramMember implements Program, RequestHandler {
 
   async #close(): Promise<void> {
     this.#readiness.leave(); // The group may still request a snapshot.
-    if (this.#host === null && this.#early.queued > 0) {
-      await waitAtMost(MANAGER_WAIT_MS, this.#opening);
+    if (this.#host === null && this.#earlyMessages.queued > 0) {
+      await waitAtMost(MANAGER_TIMEOUT_MS, this.#openPromise);
     }
-    if (this.#host === null) this.#stopOpening.abort();
-    await this.#opening;
+    if (this.#host === null) this.#openController.abort();
+    await this.#openPromise;
     const isAborted = this.failure !== null && (this.#host?.group.left ?? true);
     await this.#host?.leave();
     const loss = isAborted ? null : this.#describeLoss();
     if (loss !== null) this.#fail(new Error(loss));
     this.#emit({ event: "left" });
     this.#isFinished = true;
-    this.#release();
+    this.#releaseWithheldEvents();
     this.#output.flush();
     await this.#host?.close();
     clearTimeout(this.#waitingTimer);
     clearTimeout(this.#snapshotTimer);
-    this.#slowReading.set("");
-    this.#heldMessages.set("");
+    this.#slowReaderWarning.set("");
+    this.#heldMessagesWarning.set("");
     this.#logLimit.close();
     await this.#output.end();
     this.#options.input.destroy();
@@ -431,7 +436,7 @@ export class ProgramMember implements Program, RequestHandler {
   /** Describes what would be lost if the member closed now, or returns null. */
   #describeLoss(): string | null {
     if (this.#host === null) {
-      const { queued } = this.#early;
+      const { queued } = this.#earlyMessages;
       return queued === 0 ? null : `the manager couldn't be reached: ${describeUnsent(queued)}`;
     }
     // A leave that has timed out has no `leaveFailure` until it is abandoned.
@@ -442,19 +447,19 @@ export class ProgramMember implements Program, RequestHandler {
   /**
    * Applies the bootstrap policy when this member is about to start the group with an empty state.
    */
-  #bootstrap(): void {
+  #applyBootstrapPolicy(): void {
     const { bootstrap = "always", hasRunBefore = false } = this.#options;
     const isAfterLoss = hasRunBefore || this.#host!.hasGroupExisted;
     this.#readiness.start = isAfterLoss ? "after-loss" : "first";
     if (bootstrap === "always" || bootstrap === "first" && !isAfterLoss) {
       return this.#options.onBootstrap?.(this.#readiness.start);
     }
-    const finding = isAfterLoss
+    const problem = isAfterLoss
       ? "the group has run before, but no member has its state any more"
       : "the group isn't running";
     this.#host!.act((group) => group.refuseBootstrap());
     this.#abort(
-      `${finding}, and --bootstrap ${bootstrap} forbids starting it with an empty state; to ` +
+      `${problem}, and --bootstrap ${bootstrap} forbids starting it with an empty state; to ` +
         "start it anyway, use --bootstrap always",
     );
   }
@@ -462,7 +467,7 @@ export class ProgramMember implements Program, RequestHandler {
   /**
    * Called when another member starts the group with an empty state, and this one is about to join.
    */
-  #observeBootstrap(): void {
+  #handlePeerBootstrap(): void {
     if (!this.#options.hasRunBefore && !this.#host?.hasGroupExisted) return;
     this.#readiness.start = "after-loss";
     this.#options.onBootstrap?.("after-loss");
@@ -478,7 +483,8 @@ export class ProgramMember implements Program, RequestHandler {
     }
     const { isBehind, isCatchingUp } = this.#output;
     const isLeaving = this.#readiness.phase === "leaving";
-    // The group doesn't wait for a joiner, but the joiner mustn't add to its own backlog.
+    // The group doesn't wait for a joiner, so the joiner holds back its own messages, which would
+    // add to its backlog.
     const isHeld = isBehind && isCatchingUp && !isLeaving;
     if (isHeld !== host.group.isHeld) host.act((group) => group.isHeld = isHeld);
     const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#isFinished;
@@ -498,17 +504,17 @@ export class ProgramMember implements Program, RequestHandler {
   }
 
   /** Warns about programs that are blocking the group. */
-  #watchPrograms(group: ProgramGroup): void {
+  #warnAboutSlowPrograms(group: ProgramGroup): void {
     const names = group.behind.join(" and ");
-    this.#slowReading.set(
+    this.#slowReaderWarning.set(
       names && `the program of ${names} isn't reading fast enough and is blocking the group`,
     );
-    const required = group.lacksSnapshot
+    const requiredAction = group.lacksSnapshot
       ? "answer snapshot-wanted"
       : group.isHeld && "read its input";
-    this.#heldMessages.set(
-      required && group.queued > 0
-        ? `the program has to ${required} before more of its messages are multicast`
+    this.#heldMessagesWarning.set(
+      requiredAction && group.queued > 0
+        ? `the program has to ${requiredAction} before more of its messages are multicast`
         : "",
     );
     this.#logLimit.check(group, this.#readiness.phase);
@@ -521,21 +527,21 @@ export class ProgramMember implements Program, RequestHandler {
 
   #emit(event: ProgramEvent): void {
     if (this.#isFinished) return;
-    if (this.#withheld === null) this.#channel.writeEvent(event);
-    else this.#withheld.push(event);
+    if (this.#withheldEvents === null) this.#channel.writeEvent(event);
+    else this.#withheldEvents.push(event);
     this.#options.onEvent?.(event);
   }
 
-  #release(): void {
-    for (const event of this.#withheld ?? []) this.#channel.writeEvent(event);
-    this.#withheld = null;
+  #releaseWithheldEvents(): void {
+    for (const event of this.#withheldEvents ?? []) this.#channel.writeEvent(event);
+    this.#withheldEvents = null;
   }
 
   /** Applies flow control to the program's input. */
   #applyFlowControl(needsSnapshot: boolean): void {
     if (this.#isFinished) return;
     const { input } = this.#options;
-    const { queuedBytes } = this.#sender;
+    const { queuedBytes } = this.#messageQueue;
     if (!this.#isPaused && queuedBytes > PAUSE_BYTES) {
       this.#isPaused = true;
       this.#emit({ event: "pause" });
@@ -544,13 +550,13 @@ export class ProgramMember implements Program, RequestHandler {
       this.#emit({ event: "resume" });
     }
     if (queuedBytes > MAX_QUEUED_BYTES) {
-      this.#stop("the program keeps sending and ignores the pause event");
+      this.#failAndLeave("the program keeps sending and ignores the pause event");
     } else if (queuedBytes > STOP_READING_BYTES && !needsSnapshot) input.pause();
     else if (input.isPaused()) input.resume(); // The snapshot may be queued behind all other input.
   }
 
   /** Fails and leaves gracefully, so that the others keep their quorum. */
-  #stop(reason: string): void {
+  #failAndLeave(reason: string): void {
     if (this.#isFinished) return;
     const queued = this.#host?.act((group) => group.discardQueue()) ?? 0;
     this.#fail(new Error(queued === 0 ? reason : `${reason}; ${describeUnsent(queued)}`));
@@ -565,7 +571,7 @@ export class ProgramMember implements Program, RequestHandler {
 
   #fail(error: Error): void {
     const event = { event: "error", reason: error.message, fatal: true } as const;
-    // The program has had its last event, but operators must still learn of a further loss.
+    // The program has had its last event, but operators must still be notified of a further loss.
     if (this.#isFinished) return this.#options.onEvent?.(event);
     this.failure = error;
     this.#emit(event);
@@ -587,7 +593,7 @@ type MessageQueue = Pick<
 >;
 
 /** Buffers the program's messages until the manager has answered and the group exists. */
-class EarlyMessages implements MessageQueue {
+class EarlyMessageQueue implements MessageQueue {
   #calls: ((group: MessageQueue) => void)[] = [];
   submittedCount = 0;
   queued = 0;

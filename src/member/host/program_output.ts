@@ -1,17 +1,17 @@
 /**
  * Buffers the events that a program hasn't read yet.
  *
- * A program with a large backlog applies backpressure: the whole group waits for it. A joiner that
- * is still catching up doesn't. Its backlog is bounded instead, and it fails if it exceeds the
- * bound.
+ * A program with a large backlog applies backpressure: the whole group waits for it. The exception
+ * is a joiner that is still reading its catch-up (the snapshot and the log). The group doesn't wait
+ * for a joiner, which fails instead if its backlog exceeds a limit.
  */
 
 import type { Writable } from "node:stream";
 import { waitAtMost } from "../../os/pause.ts";
 import type { Channel } from "./channel.ts";
 
-/** A program whose backlog exceeds this is behind until it has read everything. */
-const BEHIND_BYTES = 16 * 2 ** 20;
+/** A program whose backlog exceeds this counts as behind until it has read everything. */
+const BACKPRESSURE_THRESHOLD_BYTES = 16 * 2 ** 20;
 
 /** How far a joiner's backlog may exceed its initial catch-up. */
 const CATCH_UP_SLACK_BYTES = 256 * 2 ** 20;
@@ -26,7 +26,7 @@ const FINAL_READ_TIMEOUT_MS = 2000;
  * The size of each write. The stream flushes its whole buffer at once and reports no partial
  * progress, so the buffer is kept to about twice this size.
  */
-const WRITE_BYTES = 2 ** 18;
+const WRITE_SIZE_BYTES = 2 ** 18;
 
 /** Callbacks for a program's reading progress. */
 export interface ReadListener {
@@ -48,15 +48,15 @@ export class ProgramOutput {
   #chunks: Uint8Array[] = [];
   #chunkBytes = 0;
   /** The unwritten part of the current chunk. */
-  #rest: Uint8Array = new Uint8Array(0);
+  #chunkTail: Uint8Array = new Uint8Array(0);
   #writtenBytes = 0;
-  #markBytes = 0;
+  #markOffset = 0;
   #isBehind = false;
   #isAbandoned = false;
   #isEnded = false;
   /** The catch-up's offset in the output, and its size (Infinity until it is complete). */
   #catchUp: { readonly from: number; sizeBytes: number } | null = null;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #readTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     stream: Writable,
@@ -68,12 +68,12 @@ export class ProgramOutput {
     this.#channel = channel;
     this.#listener = listener;
     this.#slackBytes = slackBytes;
-    for (const event of ["drain", "close"]) stream.on(event, () => this.#progress());
+    for (const event of ["drain", "close"]) stream.on(event, () => this.#handleProgress());
   }
 
   /** The size of the backlog. */
   get unreadBytes(): number {
-    return this.#stream.destroyed ? 0 : this.#waitingBytes + this.#stream.writableLength;
+    return this.#stream.destroyed ? 0 : this.#unwrittenBytes + this.#stream.writableLength;
   }
 
   /** The bytes that the program has read so far, including those in the kernel's buffer. */
@@ -83,7 +83,7 @@ export class ProgramOutput {
 
   /** Whether the program has read all events before the latest {@linkcode mark}. */
   get hasReadMark(): boolean {
-    return this.readBytes >= this.#markBytes;
+    return this.readBytes >= this.#markOffset;
   }
 
   /** Whether the backlog has exceeded 16 MiB, and hasn't been empty since. */
@@ -96,7 +96,7 @@ export class ProgramOutput {
     return this.#catchUp !== null;
   }
 
-  /** Called when the member is outside the group: the following events are its catch-up. */
+  /** Called when the member isn't in any view: the following events are its catch-up. */
   beginCatchUp(): void {
     this.#catchUp = { from: this.#totalBytes, sizeBytes: Infinity };
     this.#stopTimer();
@@ -115,20 +115,23 @@ export class ProgramOutput {
 
   /** Marks the end of the events so far. `progress` is called when the program has read them. */
   mark(): void {
-    this.#markBytes = this.#totalBytes;
+    this.#markOffset = this.#totalBytes;
   }
 
-  /** Must be called between events, to keep the chunks of a large backlog small. */
+  /** Moves large output out of the channel, to keep chunks small. Call it between events. */
   collect(): void {
-    if (this.#channel.bufferedBytes >= WRITE_BYTES) this.#take();
+    if (this.#channel.bufferedBytes >= WRITE_SIZE_BYTES) this.#takeChunk();
   }
 
-  /** Writes buffered events, as far as the program's reading allows. */
+  /** Writes as many buffered events as the stream accepts. */
   flush(): void {
     if (this.#stream.destroyed) this.#discard();
-    else while (this.#waitingBytes > 0 && this.#stream.writableLength < WRITE_BYTES) this.#write();
+    else {while (this.#unwrittenBytes > 0 && this.#stream.writableLength < WRITE_SIZE_BYTES) {
+        this.#write();
+      }}
     const { unreadBytes } = this;
-    this.#isBehind = !this.#isAbandoned && unreadBytes > (this.#isBehind ? 0 : BEHIND_BYTES);
+    this.#isBehind = !this.#isAbandoned &&
+      unreadBytes > (this.#isBehind ? 0 : BACKPRESSURE_THRESHOLD_BYTES);
     if (this.#catchUp !== null) {
       if (unreadBytes <= this.#catchUp.sizeBytes + this.#slackBytes) return;
       return this.#abandon(
@@ -140,7 +143,7 @@ export class ProgramOutput {
       );
     }
     if (!this.#isBehind) this.#stopTimer();
-    else if (this.#timer === undefined) this.#startReadTimer();
+    else if (this.#readTimer === undefined) this.#startReadTimer();
   }
 
   /**
@@ -151,48 +154,48 @@ export class ProgramOutput {
     this.#isEnded = true;
     this.#stopTimer();
     if (this.#stream.destroyed) return;
-    while (this.#waitingBytes > 0) this.#write();
-    const ended = new Promise<void>((resolve) => this.#stream.end(resolve));
-    if (!this.#isAbandoned) return await ended;
-    await waitAtMost(FINAL_READ_TIMEOUT_MS, ended);
+    while (this.#unwrittenBytes > 0) this.#write();
+    const flushed = new Promise<void>((resolve) => this.#stream.end(resolve));
+    if (!this.#isAbandoned) return await flushed;
+    await waitAtMost(FINAL_READ_TIMEOUT_MS, flushed);
     this.#stream.destroy();
   }
 
   get #totalBytes(): number {
-    return this.#writtenBytes + this.#waitingBytes;
+    return this.#writtenBytes + this.#unwrittenBytes;
   }
 
-  get #waitingBytes(): number {
-    return this.#rest.length + this.#chunkBytes + this.#channel.bufferedBytes;
+  get #unwrittenBytes(): number {
+    return this.#chunkTail.length + this.#chunkBytes + this.#channel.bufferedBytes;
   }
 
-  #take(): void {
+  #takeChunk(): void {
     const chunk = this.#channel.take();
     this.#chunks.push(chunk);
     this.#chunkBytes += chunk.length;
   }
 
   #write(): void {
-    if (this.#rest.length === 0) {
-      if (this.#chunks.length === 0) this.#take();
-      this.#rest = this.#chunks.shift()!;
-      this.#chunkBytes -= this.#rest.length;
+    if (this.#chunkTail.length === 0) {
+      if (this.#chunks.length === 0) this.#takeChunk();
+      this.#chunkTail = this.#chunks.shift()!;
+      this.#chunkBytes -= this.#chunkTail.length;
     }
-    const piece = this.#rest.subarray(0, WRITE_BYTES);
-    this.#rest = this.#rest.subarray(WRITE_BYTES);
-    const isBeforeMark = this.#writtenBytes < this.#markBytes;
+    const piece = this.#chunkTail.subarray(0, WRITE_SIZE_BYTES);
+    this.#chunkTail = this.#chunkTail.subarray(WRITE_SIZE_BYTES);
+    const isBeforeMark = this.#writtenBytes < this.#markOffset;
     this.#writtenBytes += piece.length;
     // "drain" only follows a write that has filled the stream.
-    this.#stream.write(piece, isBeforeMark ? () => this.#progress() : undefined);
+    this.#stream.write(piece, isBeforeMark ? () => this.#handleProgress() : undefined);
   }
 
-  #progress(): void {
+  #handleProgress(): void {
     if (this.#isEnded) return;
     this.flush();
     this.#listener.progress();
   }
 
-  /** Drops the events that haven't been partly written yet. */
+  /** Drops all buffered events, except for the rest of a partly written chunk. */
   #discard(): void {
     this.#channel.take();
     this.#chunks = [];
@@ -201,7 +204,7 @@ export class ProgramOutput {
 
   #startReadTimer(): void {
     const { readBytes } = this;
-    this.#timer = setTimeout(() => {
+    this.#readTimer = setTimeout(() => {
       if (this.readBytes > readBytes) return this.#startReadTimer();
       this.#abandon(
         `the program hasn't read its input for ${
@@ -212,8 +215,8 @@ export class ProgramOutput {
   }
 
   #stopTimer(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    clearTimeout(this.#readTimer);
+    this.#readTimer = undefined;
   }
 
   #abandon(reason: string): void {

@@ -6,7 +6,7 @@
 import type { ProgramOutput } from "./program_output.ts";
 
 /** A program with at most this backlog has caught up. In a busy group, a backlog is rarely empty. */
-const CAUGHT_UP_BYTES = 2 ** 20;
+const MAX_CAUGHT_UP_BACKLOG_BYTES = 2 ** 20;
 
 /** `loading`: the member is in a view, and its program is still reading the catch-up. */
 export type Phase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
@@ -53,26 +53,26 @@ export class ProgramReadiness {
     this.#output.boundCatchUp();
     if (this.#phase !== "joining" && this.#phase !== "cut-off") return;
     this.#isAnnounced = false;
-    this.#change("loading");
+    this.#setPhase("loading");
   }
 
   /**
-   * Called when the member can't deliver. `isOutside` means that the others have removed it, so it
+   * Called when the member can't deliver. `isExcluded` means that the others have removed it, so it
    * has to catch up again.
    */
-  cutOff(isOutside: boolean): void {
-    if (isOutside) this.#output.beginCatchUp();
-    if (this.isInGroup) this.#change("cut-off");
+  cutOff(isExcluded: boolean): void {
+    if (isExcluded) this.#output.beginCatchUp();
+    if (this.isInGroup) this.#setPhase("cut-off");
   }
 
   /** Called when the member is leaving or has failed. */
   leave(): void {
-    if (this.#phase !== "leaving") this.#change("leaving");
+    if (this.#phase !== "leaving") this.#setPhase("leaving");
   }
 
   /** Must be called after entering a view, and whenever the program has read something. */
   update(): void {
-    if (this.#phase !== "loading" || this.#output.unreadBytes > CAUGHT_UP_BYTES) return;
+    if (this.#phase !== "loading" || this.#output.unreadBytes > MAX_CAUGHT_UP_BACKLOG_BYTES) return;
     if (!this.#isAnnounced) {
       this.#listener.announce(this.start);
       this.start = "joined";
@@ -80,11 +80,11 @@ export class ProgramReadiness {
       this.#output.mark();
     } else if (this.#output.hasReadMark) {
       this.#output.endCatchUp();
-      this.#change("ready");
+      this.#setPhase("ready");
     }
   }
 
-  #change(phase: Phase): void {
+  #setPhase(phase: Phase): void {
     this.#phase = phase;
     this.#listener.changed(phase);
   }

@@ -2,8 +2,9 @@
  * Opens the streams between a program and its member.
  *
  * Deno serves its standard streams from other threads, which costs 35 µs per round trip and blocks
- * when a pipe is full. Node.js sockets take 20 µs and buffer instead of blocking. They make the
- * pipes non-blocking, which only affects this process: each end of a pipe has its own flag.
+ * when a pipe is full. Node.js sockets take 20 µs and buffer instead of blocking. These sockets
+ * make the pipes non-blocking, which only affects this process: each end of a pipe has its own
+ * flag.
  */
 
 import { existsSync, fstatSync, lstatSync } from "node:fs";
@@ -19,7 +20,7 @@ export interface ProgramStreams {
 
 /**
  * Opens stdin and stdout, or waits for a program to connect to the Unix socket at `path`. Returns
- * null if it is stopped first.
+ * null if `stop` is aborted first.
  *
  * @throws {Error} with a one-line message that names the path, if the socket can't be created.
  */
@@ -29,7 +30,7 @@ export async function openStreams(
 ): Promise<ProgramStreams | null> {
   if (path !== undefined) {
     if (await isStaleSocket(path)) await Deno.remove(path);
-    return await acceptOne(path, stop);
+    return await acceptConnection(path, stop);
   }
   return {
     input: isPipe(0) ? new Socket({ fd: 0, readable: true, writable: false }) : process.stdin,
@@ -67,12 +68,12 @@ async function isStaleSocket(path: string): Promise<boolean> {
 }
 
 /** Messages for errors that are specific to socket paths. */
-const REASONS: Readonly<Record<string, string>> = {
+const SOCKET_ERROR_MESSAGES: Readonly<Record<string, string>> = {
   EADDRINUSE: "there is already a file with this name",
   EINVAL: "the path is too long for a socket",
 };
 
-async function acceptOne(path: string, stop: AbortSignal): Promise<ProgramStreams | null> {
+async function acceptConnection(path: string, stop: AbortSignal): Promise<ProgramStreams | null> {
   if (stop.aborted) return null;
   // A program may keep reading after it has closed its output.
   const server = createServer({ allowHalfOpen: true });
@@ -87,7 +88,7 @@ async function acceptOne(path: string, stop: AbortSignal): Promise<ProgramStream
     return socket && { input: socket, output: socket };
   } catch (error) {
     const { code, message } = error as Error & { readonly code?: string };
-    throw new Error(`Can't listen at ${path}: ${REASONS[code ?? ""] ?? message}`);
+    throw new Error(`Can't listen at ${path}: ${SOCKET_ERROR_MESSAGES[code ?? ""] ?? message}`);
   } finally {
     server.close(); // Also removes the socket file.
   }

@@ -12,12 +12,11 @@ import { replaceDurably } from "../../os/durable_file.ts";
 import { fileReason } from "../../os/files.ts";
 import { stateFolder } from "../../os/state_folder.ts";
 
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 
 /** The maximum number of characters from the names that go into the file name. */
 const MAX_LABEL_LENGTH = 64;
 
-/** The identity of the member that a marker belongs to. */
 export interface MarkedMember {
   /** The group's name, if it has one. */
   readonly group: string | null;
@@ -35,7 +34,7 @@ export class RunMarker {
   readonly #member: MarkedMember;
   readonly #warn: (reason: string) => void;
   readonly #path: string | null;
-  #isDone: boolean;
+  #skipsWrite: boolean;
 
   /** Whether an earlier process wrote the marker. */
   readonly existed: boolean;
@@ -44,20 +43,20 @@ export class RunMarker {
     this.#member = member;
     this.#warn = warn;
     this.#path = folder === null ? null : join(folder, "member", markerFileName(member));
-    this.existed = this.#isDone = this.#exists();
+    this.existed = this.#skipsWrite = this.#exists();
   }
 
   /** Records that the member is in the group. Only the first call has an effect. */
   write(): void {
-    if (this.#isDone) return;
-    this.#isDone = true;
+    if (this.#skipsWrite) return;
+    this.#skipsWrite = true;
     const consequence = "a later start may not notice that the group's state was lost";
     if (this.#path === null) {
       return this.#warn(`neither XDG_STATE_HOME nor HOME is set, so ${consequence}`);
     }
     try {
       Deno.mkdirSync(dirname(this.#path), { recursive: true });
-      const text = JSON.stringify({ format: FORMAT, ...this.#member }, null, 2);
+      const text = JSON.stringify({ format: FORMAT_VERSION, ...this.#member }, null, 2);
       replaceDurably(this.#path, `${text}\n`);
     } catch (error) {
       this.#warn(`can't write ${this.#path}: ${fileReason(error)}; ${consequence}`);

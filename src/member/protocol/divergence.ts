@@ -1,7 +1,7 @@
 /** Describes how a member's delivered sequence differs from that of the group it has joined. */
 
 /** The maximum number of senders named in an error. */
-const MAX_NAMED = 20;
+const MAX_LISTED_SENDERS = 20;
 
 /** Consecutive messages of one program, by their `seq` in `deliver` events. */
 export interface MessageRange {
@@ -12,7 +12,10 @@ export interface MessageRange {
 
 /** The part of a member's history that its group's state contradicts. */
 export interface Divergence {
-  /** The messages that the group is missing. If there are none, it has them in another order. */
+  /**
+   * The messages that the group is missing. Empty if the group has the same messages in another
+   * order.
+   */
   readonly missing: readonly MessageRange[];
 }
 
@@ -20,7 +23,7 @@ export interface Divergence {
 export function describeDivergence({ missing }: Divergence): string {
   const difference = missing.length === 0
     ? "it has delivered the same messages in another order"
-    : `delivered only here: ${listRanges(missing)}`;
+    : `delivered only here: ${formatRanges(missing)}`;
   return "the group was split, and this member stops because the other side lacks part of its " +
     `history; ${difference}. Start it again to take over the group's state`;
 }
@@ -31,13 +34,14 @@ export function describeDivergence({ missing }: Divergence): string {
  */
 export function describeUnmerged(delivered: readonly MessageRange[]): string {
   return "the group was split, and this member stops because the other side didn't admit it; " +
-    `that side may lack what was delivered here: ${listRanges(delivered)}`;
+    `that side may lack what was delivered here: ${formatRanges(delivered)}`;
 }
 
-function listRanges(ranges: readonly MessageRange[]): string {
-  const named = ranges.slice(0, MAX_NAMED).map(({ name, first, last }) =>
+function formatRanges(ranges: readonly MessageRange[]): string {
+  const descriptions = ranges.slice(0, MAX_LISTED_SENDERS).map(({ name, first, last }) =>
     first === last ? `message ${first} of ${name}` : `messages ${first} to ${last} of ${name}`
   );
-  const rest = ranges.length - named.length;
-  return [...named, ...rest > 0 ? [`messages of ${rest} more senders`] : []].join(", ");
+  const omittedCount = ranges.length - descriptions.length;
+  return [...descriptions, ...omittedCount > 0 ? [`messages of ${omittedCount} more senders`] : []]
+    .join(", ");
 }

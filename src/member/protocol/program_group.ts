@@ -33,43 +33,43 @@ const STATE_TIMEOUT_MS: Millis = 60_000;
 /** The maximum backlog that is handed to the `NamedGroup`. The rest stays in this queue. */
 const MAX_UNSENT_BYTES = 2 ** 18;
 
-/** See `logBytes`. */
-const LOG_BYTES = 16 * 2 ** 20;
+/** The default for `logBytes`. */
+const DEFAULT_LOG_BYTES = 16 * 2 ** 20;
 const LOG_SNAPSHOT_FACTOR = 2;
 
 /**
  * A snapshot is overdue once the log has grown by this many times `logBytes` since it was first
  * requested.
  */
-const OVERDUE_FACTOR = 4;
+const OVERDUE_LOG_FACTOR = 4;
 
 /**
  * Without a snapshot, a program is blocked from sending once the log exceeds these multiples of
- * both `logBytes` and the last snapshot. The log is full at twice that.
+ * both `logBytes` and the last snapshot. The log is full at twice that size.
  */
-const BLOCKING_FACTOR = 16;
+const BLOCKING_LOG_FACTOR = 16;
 const BLOCKING_SNAPSHOT_FACTOR = 8;
 
 /** The callbacks to a program. They must not call back into the group. */
 export interface Program {
   /**
-   * Delivers a message. `own` is its number among the sending program's messages, from 1. `content`
-   * is only valid during the call.
+   * Delivers a message. `programSeq` is its number among the sending program's messages, from 1.
+   * `content` is only valid during the call.
    *
    * @param isSelf Whether this process sent it, rather than an earlier one with the same name.
    */
   deliver(
     sender: string,
-    own: number,
+    programSeq: number,
     isText: boolean,
     content: Uint8Array,
     isSelf: boolean,
   ): void;
   /**
    * Resets the program to this snapshot, or to its initial state if null. The snapshot includes the
-   * program's first `own` messages.
+   * program's first `ownCount` messages.
    */
-  restore(snapshot: Snapshot | null, own: number): void;
+  restore(snapshot: Snapshot | null, ownCount: number): void;
   /** Requests a snapshot of the program's current state. */
   requestSnapshot(): void;
   onEvent(event: NamedGroupEvent): void;
@@ -88,10 +88,11 @@ export interface ProgramGroupOptions
   /** Whether joiners receive the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
   /**
-   * A snapshot is requested once the log is longer than this, and than twice the last snapshot.
-   * That keeps the cost of snapshots proportional to that of messages.
+   * A snapshot is requested once the log exceeds both this size and twice the last snapshot. That
+   * keeps the cost of snapshots proportional to that of messages.
    *
-   * Trade-off: with less, programs spend more time on snapshots; with more, joining takes longer.
+   * Trade-off: a lower value makes programs spend more time on snapshots; a higher one makes
+   * joining slower.
    *
    * @default {16 MiB}
    */
@@ -100,15 +101,20 @@ export interface ProgramGroupOptions
 
 export class ProgramGroup extends NamedGroup {
   readonly #replica: Replica;
-  /** The program's messages that haven't been handed to the group, from `#next` on. */
-  #queue: { readonly own: number; readonly isText: boolean; readonly content: Uint8Array }[] = [];
-  #next = 0;
+  /** The program's messages that haven't been handed to the group, from `#nextIndex` on. */
+  #queue: {
+    readonly programSeq: number;
+    readonly isText: boolean;
+    readonly content: Uint8Array;
+  }[] = [];
+  #nextIndex = 0;
   #queuedBytes = 0;
   /**
-   * The number of messages that the program has submitted, and the latest one handed to the group.
+   * The number of messages that the program has submitted, and the sequence number of the latest
+   * one handed to the group.
    */
   #submittedCount = 0;
-  #lastHandedOver = 0;
+  #lastHandedOverSeq = 0;
   #isLeaving = false;
   #hasRefusedBootstrap = false;
 
@@ -142,7 +148,7 @@ export class ProgramGroup extends NamedGroup {
   }
 
   get queued(): number {
-    return this.#queue.length - this.#next;
+    return this.#queue.length - this.#nextIndex;
   }
 
   /** The size of the messages that are kept for joiners. */
@@ -181,9 +187,9 @@ export class ProgramGroup extends NamedGroup {
 
   /** The names of the members whose programs are behind with reading, in view order. */
   get behind(): readonly string[] {
-    const { behind } = this.#replica;
-    if (behind.size === 0) return [];
-    return this.members.filter(({ id }) => behind.has(id)).map(({ name }) => name);
+    const { behind: laggingNames } = this.#replica;
+    if (laggingNames.size === 0) return [];
+    return this.members.filter(({ id }) => laggingNames.has(id)).map(({ name }) => name);
   }
 
   /** The number of messages that the program has submitted, including rejected ones. */
@@ -202,9 +208,13 @@ export class ProgramGroup extends NamedGroup {
   }
 
   override get undelivered(): number {
-    // `inFlight` includes flow control messages, and the program's numbers include rejected ones.
-    const taken = Math.min(this.inFlight, this.#lastHandedOver - this.#replica.ownDelivered);
-    return Math.max(0, taken) + this.queued;
+    // Both terms are upper bounds: `inFlight` includes flow control messages, and the program's
+    // sequence numbers include rejected messages.
+    const inFlightCount = Math.min(
+      this.inFlight,
+      this.#lastHandedOverSeq - this.#replica.ownDelivered,
+    );
+    return Math.max(0, inFlightCount) + this.queued;
   }
 
   override get view(): View | null {
@@ -227,7 +237,7 @@ export class ProgramGroup extends NamedGroup {
    */
   submit(isText: boolean, content: Uint8Array): void {
     if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
-    this.#queue.push({ own: ++this.#submittedCount, isText, content });
+    this.#queue.push({ programSeq: ++this.#submittedCount, isText, content });
     this.#queuedBytes += content.length;
   }
 
@@ -240,11 +250,11 @@ export class ProgramGroup extends NamedGroup {
 
   /** Drops the queued messages, and returns their number. */
   discardQueue(): number {
-    const { queued } = this;
+    const { queued: queuedCount } = this;
     this.#queue = [];
-    this.#next = 0;
+    this.#nextIndex = 0;
     this.#queuedBytes = 0;
-    return queued;
+    return queuedCount;
   }
 
   /**
@@ -296,14 +306,14 @@ export class ProgramGroup extends NamedGroup {
   override tick(now: Millis): void {
     if (this.#replica.isInNewView) this.#onNewView();
     while (this.#canHandOver && this.unsentBytes < MAX_UNSENT_BYTES) {
-      const { own, isText, content } = this.#queue[this.#next++]!;
+      const { programSeq, isText, content } = this.#queue[this.#nextIndex++]!;
       this.#queuedBytes -= content.length;
-      this.#lastHandedOver = own;
+      this.#lastHandedOverSeq = programSeq;
       this.#multicast(isText ? MessageKind.text : MessageKind.bytes, content);
     }
-    if (2 * this.#next > this.#queue.length) {
-      this.#queue = this.#queue.slice(this.#next);
-      this.#next = 0;
+    if (2 * this.#nextIndex > this.#queue.length) {
+      this.#queue = this.#queue.slice(this.#nextIndex);
+      this.#nextIndex = 0;
     }
     if (this.#isLeaving && this.#queue.length === 0) super.leave();
     super.tick(now);
@@ -311,33 +321,32 @@ export class ProgramGroup extends NamedGroup {
 
   /** Whether a queued message may be handed to the group. */
   get #canHandOver(): boolean {
-    const { behind, lacksSnapshot, hasConflict } = this.#replica;
-    return this.#next < this.#queue.length && !lacksSnapshot && !hasConflict && !this.isHeld &&
-      (behind.size === 0 || this.behind.length === 0);
+    const { behind: laggingNames, lacksSnapshot: needsSnapshot, hasConflict } = this.#replica;
+    return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict && !this.isHeld &&
+      (laggingNames.size === 0 || this.behind.length === 0);
   }
 
-  /**
-   * Joiners may not know that this program is behind, and a departed member must not block the
-   * group.
-   */
+  /** Repeats this program's backpressure for joiners, and clears that of departed members. */
   #onNewView(): void {
-    const { behind, isBehind } = this.#replica;
+    const { behind: laggingNames, isBehind } = this.#replica;
     this.#replica.isInNewView = false;
-    for (const id of behind) if (!this.members.some((each) => each.id === id)) behind.delete(id);
+    for (const id of laggingNames) {
+      if (!this.members.some((member) => member.id === id)) laggingNames.delete(id);
+    }
     if (isBehind) this.#sendFlowControl(MessageKind.behind);
   }
 
   #sendFlowControl(kind: number): void {
     const isLeaveStarted = this.#isLeaving && this.#queue.length === 0;
-    if (!isLeaveStarted && !this.#replica.hasConflict) this.#multicast(kind, EMPTY);
+    if (!isLeaveStarted && !this.#replica.hasConflict) this.#multicast(kind, EMPTY_CONTENT);
   }
 
   #multicast(kind: number, content: Uint8Array): void {
-    this.multicast(writeMessage(kind, this.sent + 1, this.#lastHandedOver, content));
+    this.multicast(writeMessage(kind, this.sent + 1, this.#lastHandedOverSeq, content));
   }
 }
 
-const EMPTY = new Uint8Array(0);
+const EMPTY_CONTENT = new Uint8Array(0);
 
 /** The replicated state of a program: its log, its snapshots and the backpressure flags. */
 class Replica implements Application {
@@ -350,7 +359,6 @@ class Replica implements Application {
    * The log positions of the pending snapshot requests; null if the program has been reset since.
    */
   #snapshotRequests: (ReturnType<ReplicaLog["mark"]> | null)[] = [];
-  /** Whether snapshot requests are suspended, after a malformed snapshot. */
   #areRequestsSuspended = false;
   /** The log's length at the first snapshot request that is still unanswered. */
   #requestedAtBytes = Infinity;
@@ -358,7 +366,7 @@ class Replica implements Application {
    * Staggers the thresholds of a group's members, so that their programs don't all take snapshots
    * at the same time.
    */
-  readonly #stagger: number;
+  readonly #staggerFactor: number;
 
   /**
    * The IDs of the members that are behind with reading. A restart with the same name has a new ID.
@@ -376,7 +384,7 @@ class Replica implements Application {
   hasConflict = false;
 
   constructor(
-    { self, codec, order, keepsLog, logBytes = LOG_BYTES }: ProgramGroupOptions,
+    { self, codec, order, keepsLog, logBytes = DEFAULT_LOG_BYTES }: ProgramGroupOptions,
     program: Program,
   ) {
     this.#logBytes = logBytes;
@@ -384,7 +392,7 @@ class Replica implements Application {
     this.#codec = codec;
     this.#program = program;
     this.#log = new ReplicaLog(order === "lamport" || order === "sequencer", keepsLog);
-    this.#stagger = 1 + self.id % 100 / 100;
+    this.#staggerFactor = 1 + self.id % 100 / 100;
   }
 
   get hasHistory(): boolean {
@@ -395,13 +403,14 @@ class Replica implements Application {
     return this.#log.position;
   }
 
-  /** The number of the program's latest delivered message. */
+  /** The sequence number of the program's latest delivered message. */
   get ownDelivered(): number {
     return this.#log.programSeqOf(this.#self);
   }
 
   get lacksSnapshot(): boolean {
-    return this.mayExpectSnapshot && this.#log.lengthBytes >= this.#stagger * this.blockingBytes;
+    return this.mayExpectSnapshot &&
+      this.#log.lengthBytes >= this.#staggerFactor * this.blockingBytes;
   }
 
   get logLengthBytes(): number {
@@ -411,17 +420,18 @@ class Replica implements Application {
   /** The minimum log size at which a program without a snapshot may be blocked. */
   get blockingBytes(): number {
     return Math.max(
-      BLOCKING_FACTOR * this.#logBytes,
+      BLOCKING_LOG_FACTOR * this.#logBytes,
       BLOCKING_SNAPSHOT_FACTOR * this.#log.snapshotBytes,
     );
   }
 
   get isSnapshotOverdue(): boolean {
-    return this.#log.lengthBytes - this.#requestedAtBytes >= OVERDUE_FACTOR * this.#logBytes;
+    return this.#log.lengthBytes - this.#requestedAtBytes >= OVERDUE_LOG_FACTOR * this.#logBytes;
   }
 
   get #snapshotThresholdBytes(): number {
-    return this.#stagger * Math.max(this.#logBytes, LOG_SNAPSHOT_FACTOR * this.#log.snapshotBytes);
+    return this.#staggerFactor *
+      Math.max(this.#logBytes, LOG_SNAPSHOT_FACTOR * this.#log.snapshotBytes);
   }
 
   deliver(sender: Member, message: Uint8Array): number {

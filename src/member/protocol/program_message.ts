@@ -17,26 +17,26 @@ export const MessageKind = {
 /** The offset of the content. */
 export const MESSAGE_HEADER_BYTES = 13;
 
-const SEQ_AT = 1;
-const OWN_AT = 7;
-const HIGH = 2 ** 32;
+const SEQ_OFFSET = 1;
+const PROGRAM_SEQ_OFFSET = 7;
+const UINT32_RANGE = 2 ** 32;
 
 /**
  * Encodes a message.
  *
  * @param seq Its number among all of its sender's messages, from 1.
- * @param own Its number among the messages of the sender's program, from 1.
+ * @param programSeq Its number among the messages of the sender's program, from 1.
  */
 export function writeMessage(
   kind: number,
   seq: number,
-  own: number,
+  programSeq: number,
   content: Uint8Array,
 ): Uint8Array {
   const message = new Uint8Array(MESSAGE_HEADER_BYTES + content.length);
   message[0] = kind;
-  writeNumber(message, SEQ_AT, seq);
-  writeNumber(message, OWN_AT, own);
+  writeUint48(message, SEQ_OFFSET, seq);
+  writeUint48(message, PROGRAM_SEQ_OFFSET, programSeq);
   message.set(content, MESSAGE_HEADER_BYTES);
   return message;
 }
@@ -50,28 +50,28 @@ export function readKind(message: Uint8Array): number {
 
 /** Returns the message's number among all of its sender's messages. */
 export function readSeq(message: Uint8Array): number {
-  return readNumber(message, SEQ_AT);
+  return readUint48(message, SEQ_OFFSET);
 }
 
 /** Returns the message's number among the messages of the sender's program. */
 export function readProgramSeq(message: Uint8Array): number {
-  return readNumber(message, OWN_AT);
+  return readUint48(message, PROGRAM_SEQ_OFFSET);
 }
 
-/** Numbers have six bytes, big-endian. */
-function writeNumber(bytes: Uint8Array, at: number, value: number): void {
-  const high = Math.floor(value / HIGH);
-  bytes[at] = high >>> 8;
-  bytes[at + 1] = high;
-  bytes[at + 2] = value >>> 24;
-  bytes[at + 3] = value >>> 16;
-  bytes[at + 4] = value >>> 8;
-  bytes[at + 5] = value;
+/** Writes a 48-bit big-endian integer. */
+function writeUint48(bytes: Uint8Array, offset: number, value: number): void {
+  const high = Math.floor(value / UINT32_RANGE);
+  bytes[offset] = high >>> 8;
+  bytes[offset + 1] = high;
+  bytes[offset + 2] = value >>> 24;
+  bytes[offset + 3] = value >>> 16;
+  bytes[offset + 4] = value >>> 8;
+  bytes[offset + 5] = value;
 }
 
-function readNumber(bytes: Uint8Array, at: number): number {
-  const high = bytes[at]! * 256 + bytes[at + 1]!;
-  const low =
-    (bytes[at + 2]! << 24 | bytes[at + 3]! << 16 | bytes[at + 4]! << 8 | bytes[at + 5]!) >>> 0;
-  return high * HIGH + low;
+function readUint48(bytes: Uint8Array, offset: number): number {
+  const high = bytes[offset]! * 256 + bytes[offset + 1]!;
+  const low = (bytes[offset + 2]! << 24 | bytes[offset + 3]! << 16 | bytes[offset + 4]! << 8 |
+    bytes[offset + 5]!) >>> 0;
+  return high * UINT32_RANGE + low;
 }

@@ -14,7 +14,10 @@ export interface Sender {
   /** The member ID. */
   readonly id: number;
   readonly name: string;
-  /** The number of its delivered messages, and how many of those came from its program. */
+  /**
+   * `seq` counts the sender's delivered messages. `own` counts those that came from its program;
+   * the name is part of the wire format.
+   */
   readonly seq: number;
   readonly own: number;
 }
@@ -74,30 +77,32 @@ export interface CatchUp {
 const RECORD_HEADER_BYTES = 8;
 
 /** FNV-1a's prime, and another odd number, so that two digests rarely agree by chance. */
-const PRIMES = [0x01000193, 0x9e3779b1] as const;
+const DIGEST_MULTIPLIERS = [0x01000193, 0x9e3779b1] as const;
 
 /** A log rarely gets this long if programs provide snapshots. */
 const LARGE_LOG_BYTES = 64 * 2 ** 20;
 
-const START: Mark = { position: 0, digest: [0, 0], senders: [] };
+const INITIAL_POSITION: Mark = { position: 0, digest: [0, 0], senders: [] };
 
 export class ReplicaLog {
   /** Whether all members deliver in the same order. */
-  readonly #isTotal: boolean;
-  #isKept: boolean;
+  readonly #isTotalOrder: boolean;
+  #keepsLog: boolean;
   #senders = new Map<number, { id: number; name: string; seq: number; own: number }>();
   #position = 0;
   #digestA = 0;
   #digestB = 0;
   #snapshot: Snapshot | null = null;
-  #from: Mark = START;
+  #snapshotPosition: Mark = INITIAL_POSITION;
   #bytes = new Uint8Array(0);
   #length = 0;
 
-  /** @param isKept Whether joiners receive the messages that were multicast before they joined. */
-  constructor(isTotal: boolean, isKept: boolean) {
-    this.#isTotal = isTotal;
-    this.#isKept = isKept;
+  /**
+   * @param keepsLog Whether joiners receive the messages that were multicast before they joined.
+   */
+  constructor(isTotalOrder: boolean, keepsLog: boolean) {
+    this.#isTotalOrder = isTotalOrder;
+    this.#keepsLog = keepsLog;
   }
 
   /** The size of the log since the snapshot. */
@@ -116,7 +121,7 @@ export class ReplicaLog {
 
   /** Whether the log keeps messages for joiners, and a program has sent any. */
   get hasHistory(): boolean {
-    return this.#isKept && this.#senders.values().some(({ own }) => own > 0);
+    return this.#keepsLog && this.#senders.values().some(({ own }) => own > 0);
   }
 
   /** The range of each program's messages in the sequence. */
@@ -134,27 +139,27 @@ export class ReplicaLog {
    * Returns the part of this process's history that a group's state contradicts, or null if the
    * process is only behind.
    *
-   * Without a total order, a member delivers messages before the others have them, so that only
-   * counts as divergence in a merge.
+   * Without a total order, a member may deliver a message before the others have it. A message that
+   * the group is missing then only counts as divergence when two groups merge.
    */
   divergence({ from, log }: ReplicaState, isMerge: boolean): Divergence | null {
-    if (this.#position === 0 || (!this.#isTotal && !isMerge)) return null;
-    const records = parseRecords(log ?? EMPTY);
-    const theirs = new Map(from.senders.map(({ id, own }) => [id, own]));
-    for (const { id, message } of records) theirs.set(id, readProgramSeq(message));
+    if (this.#position === 0 || (!this.#isTotalOrder && !isMerge)) return null;
+    const records = parseRecords(log ?? EMPTY_LOG);
+    const groupProgramSeqs = new Map(from.senders.map(({ id, own }) => [id, own]));
+    for (const { id, message } of records) groupProgramSeqs.set(id, readProgramSeq(message));
     const missing = [...this.#senders.values()]
-      .map(({ id, name, own }) => ({ name, first: (theirs.get(id) ?? 0) + 1, last: own }))
+      .map(({ id, name, own }) => ({ name, first: (groupProgramSeqs.get(id) ?? 0) + 1, last: own }))
       .filter(({ first, last }) => first <= last);
     if (missing.length > 0) return { missing };
     // A snapshot hides the order of the messages that it covers.
-    const isComparable = this.#isTotal && this.hasHistory && this.#position >= from.position &&
+    const isComparable = this.#isTotalOrder && this.hasHistory && this.#position >= from.position &&
       this.#position <= from.position + records.length;
     return isComparable && !this.#isPrefixOf(from, records, new Map()) ? { missing } : null;
   }
 
   /**
-   * Appends a message. Returns false for a duplicate, which occurs if a group ended before the
-   * sender learned of the delivery.
+   * Appends a message. Returns false for a duplicate, which occurs if a group dissolved before the
+   * sender learned that the message was delivered.
    */
   add({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): boolean {
     const seq = readSeq(message);
@@ -167,9 +172,9 @@ export class ReplicaLog {
     sender.seq = seq;
     sender.own = readProgramSeq(message);
     this.#position++;
-    this.#digestA = extendDigest(this.#digestA, id, seq, PRIMES[0]);
-    this.#digestB = extendDigest(this.#digestB, id, seq, PRIMES[1]);
-    if (this.#isKept) this.#append(id, message);
+    this.#digestA = extendDigest(this.#digestA, id, seq, DIGEST_MULTIPLIERS[0]);
+    this.#digestB = extendDigest(this.#digestB, id, seq, DIGEST_MULTIPLIERS[1]);
+    if (this.#keepsLog) this.#append(id, message);
     return true;
   }
 
@@ -183,16 +188,16 @@ export class ReplicaLog {
   /** Stores a snapshot taken at a mark, and discards the log before the mark. */
   compact(snapshot: Snapshot, { lengthBytes, ...mark }: ReturnType<ReplicaLog["mark"]>): void {
     this.#snapshot = snapshot;
-    this.#from = mark;
+    this.#snapshotPosition = mark;
     this.#bytes.copyWithin(0, lengthBytes, this.#length);
     this.#length -= lengthBytes;
   }
 
   get state(): ReplicaState {
     const names = new Map([...this.#senders.values()].map(({ id, name }) => [id, name]));
-    if (!this.#isKept) return { snapshot: null, from: this.mark(), log: null, names };
+    if (!this.#keepsLog) return { snapshot: null, from: this.mark(), log: null, names };
     const log = this.#bytes.subarray(0, this.#length);
-    return { snapshot: this.#snapshot, from: this.#from, log, names };
+    return { snapshot: this.#snapshot, from: this.#snapshotPosition, log, names };
   }
 
   /**
@@ -200,31 +205,33 @@ export class ReplicaLog {
    *
    * @param self This process's member ID.
    */
-  restore({ snapshot, from, log, names }: ReplicaState, self: number): CatchUp {
-    const records = parseRecords(log ?? EMPTY);
-    const former = parseRecords(this.#bytes.subarray(0, this.#length));
-    const known = new Map([...this.#senders.values()].map(({ id, seq }) => [id, seq]));
+  restore({ snapshot, from, log, names }: ReplicaState, selfId: number): CatchUp {
+    const records = parseRecords(log ?? EMPTY_LOG);
+    const oldRecords = parseRecords(this.#bytes.subarray(0, this.#length));
+    const deliveredSeqs = new Map([...this.#senders.values()].map(({ id, seq }) => [id, seq]));
     const allNames = new Map([...names, ...this.state.names]);
-    const isReset = log !== null && !this.#isPrefixOf(from, records, known);
+    const isReset = log !== null && !this.#isPrefixOf(from, records, deliveredSeqs);
     this.#resetTo(from);
-    this.#isKept = log !== null;
+    this.#keepsLog = log !== null;
     this.#snapshot = snapshot;
     const missed: Missed[] = [];
     const replay = ({ id, message }: LogRecord) => {
       const sender = { id, name: allNames.get(id) ?? "" };
-      const isNew = isReset || readSeq(message) > (known.get(id) ?? 0);
+      const isNew = isReset || readSeq(message) > (deliveredSeqs.get(id) ?? 0);
       if (this.add(sender, message) && isNew) missed.push({ sender, message });
     };
     for (const record of records) replay(record);
-    const own = this.#senders.get(self)?.seq ?? 0;
-    const toResend = former.filter(({ id, message }) => id === self && readSeq(message) > own);
-    // Without a total order, the others will deliver these later, but this process doesn't deliver
-    // them again.
-    if (!this.#isTotal) { for (const record of former) replay(record); }
+    const own = this.#senders.get(selfId)?.seq ?? 0;
+    const toResend = oldRecords.filter(({ id, message }) =>
+      id === selfId && readSeq(message) > own
+    );
+    // Without a total order, the others will still deliver the old log's messages. Add them back,
+    // so that this process doesn't deliver them twice.
+    if (!this.#isTotalOrder) { for (const record of oldRecords) replay(record); }
     return {
       isReset,
       snapshot,
-      own: from.senders.find(({ id }) => id === self)?.own ?? 0,
+      own: from.senders.find(({ id }) => id === selfId)?.own ?? 0,
       missed,
       seq: own,
       toResend: toResend.map(({ message }) => message),
@@ -238,22 +245,24 @@ export class ReplicaLog {
   #isPrefixOf(
     from: Mark,
     records: readonly LogRecord[],
-    known: ReadonlyMap<number, number>,
+    deliveredSeqs: ReadonlyMap<number, number>,
   ): boolean {
     // Without a total order, the sequences differ, so only the counts are compared.
-    if (!this.#isTotal) return from.senders.every(({ id, seq }) => (known.get(id) ?? 0) >= seq);
+    if (!this.#isTotalOrder) {
+      return from.senders.every(({ id, seq }) => (deliveredSeqs.get(id) ?? 0) >= seq);
+    }
     const missing = this.#position - from.position;
     if (missing < 0 || missing > records.length) return false;
     let [a, b] = from.digest;
     for (const { id, message } of records.slice(0, missing)) {
-      a = extendDigest(a, id, readSeq(message), PRIMES[0]);
-      b = extendDigest(b, id, readSeq(message), PRIMES[1]);
+      a = extendDigest(a, id, readSeq(message), DIGEST_MULTIPLIERS[0]);
+      b = extendDigest(b, id, readSeq(message), DIGEST_MULTIPLIERS[1]);
     }
     return a === this.#digestA && b === this.#digestB;
   }
 
   #resetTo(from: Mark): void {
-    this.#from = from;
+    this.#snapshotPosition = from;
     this.#senders = new Map(from.senders.map((sender) => [sender.id, { ...sender }]));
     this.#position = from.position;
     [this.#digestA, this.#digestB] = from.digest;
@@ -270,14 +279,17 @@ export class ReplicaLog {
     this.#length = end;
   }
 
-  /** Copying a long log needs twice its memory, so that is done rarely. Unused pages cost nothing. */
+  /**
+   * Grows the buffer. Copying a large log needs twice its memory, so a large buffer grows tenfold;
+   * untouched pages cost nothing.
+   */
   #grow(neededBytes: number): void {
     const length = this.#bytes.length;
-    const larger = new Uint8Array(
+    const newBytes = new Uint8Array(
       Math.max(neededBytes, (length < LARGE_LOG_BYTES ? 2 : 10) * length, 4096),
     );
-    larger.set(this.#bytes.subarray(0, this.#length));
-    this.#bytes = larger;
+    newBytes.set(this.#bytes.subarray(0, this.#length));
+    this.#bytes = newBytes;
   }
 }
 
@@ -287,32 +299,32 @@ interface LogRecord {
   readonly message: Uint8Array;
 }
 
-const EMPTY = new Uint8Array(0);
+const EMPTY_LOG = new Uint8Array(0);
 
 function parseRecords(log: Uint8Array): LogRecord[] {
   const view = new DataView(log.buffer, log.byteOffset, log.length);
   const records: LogRecord[] = [];
-  let at = 0;
-  while (at + RECORD_HEADER_BYTES <= log.length) {
-    const start = at + RECORD_HEADER_BYTES;
-    const end = start + view.getUint32(at + 4);
+  let offset = 0;
+  while (offset + RECORD_HEADER_BYTES <= log.length) {
+    const start = offset + RECORD_HEADER_BYTES;
+    const end = start + view.getUint32(offset + 4);
     if (end > log.length) break; // The log is truncated.
     const message = log.subarray(start, end);
-    if (readKind(message) !== -1) records.push({ id: view.getUint32(at), message });
-    at = end;
+    if (readKind(message) !== -1) records.push({ id: view.getUint32(offset), message });
+    offset = end;
   }
   return records;
 }
 
-/** A `DataView` for each message would dominate the cost. */
-function writeUint32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value >>> 24;
-  bytes[at + 1] = value >>> 16;
-  bytes[at + 2] = value >>> 8;
-  bytes[at + 3] = value;
+/** Avoids `DataView`, because creating one per message would dominate the cost. */
+function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
+  bytes[offset] = value >>> 24;
+  bytes[offset + 1] = value >>> 16;
+  bytes[offset + 2] = value >>> 8;
+  bytes[offset + 3] = value;
 }
 
 /** Extends a digest by one message. */
-function extendDigest(before: number, id: number, seq: number, prime: number): number {
-  return Math.imul(Math.imul(before ^ id, prime) ^ seq, prime) ^ (before >>> 15);
+function extendDigest(digest: number, id: number, seq: number, prime: number): number {
+  return Math.imul(Math.imul(digest ^ id, prime) ^ seq, prime) ^ (digest >>> 15);
 }

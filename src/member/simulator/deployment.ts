@@ -14,7 +14,7 @@ import { SimulatedMember } from "./simulated_member.ts";
 const ROLLOUT_POLL_MS: Millis = 250;
 
 /** A process that stopped with an error is restarted no sooner than this. */
-const BACKOFF_MS: Millis = 1000;
+const RESTART_BACKOFF_MS: Millis = 1000;
 
 /** The first of the members' fixed ports, and the first port that a kernel assigns. */
 const FIRST_FIXED_PORT = 7001;
@@ -23,7 +23,7 @@ const FIRST_EPHEMERAL_PORT = 40_000;
 /** A member that the scheduler keeps running. */
 interface Slot {
   name: string;
-  /** The member's position among all names so far, which determines its fixed port. */
+  /** The index of the member's name among all names so far, which determines its fixed port. */
   index: number;
   machine: Machine;
   /** The latest process; null before the first. */
@@ -38,12 +38,12 @@ export class Deployment {
   readonly #onStart: (process: SimulatedMember) => void;
   #slots: Slot[] = [];
   /** The latest members file; null with a manager. */
-  #file: readonly Contact[] | null = null;
+  #membersFile: readonly Contact[] | null = null;
   #nameCount = 0;
-  #isRolling = false;
+  #isRollingOut = false;
   #isHealed = false;
 
-  /** Called when a process has installed a view. It must not call the protocol. */
+  /** Called when a process has installed a view. The callback must not call the protocol. */
   onView: (process: SimulatedMember, view: View) => void = () => {};
 
   /** Starts the initial processes within 100 ms. */
@@ -71,20 +71,20 @@ export class Deployment {
 
   /** The running processes that have been replaced, or removed from the deployment. */
   get superseded(): SimulatedMember[] {
-    const { current } = this;
-    return this.running.filter((process) => !current.includes(process));
+    const { current: managedProcesses } = this;
+    return this.running.filter((process) => !managedProcesses.includes(process));
   }
 
   /** Whether exactly the desired processes are running, all with the latest members file. */
   get isSettled(): boolean {
     const isUpToDate = ({ process, isRetired }: Slot) =>
-      process?.isRunning ? process.file === this.#file && !process.isLeaving : isRetired;
+      process?.isRunning ? process.file === this.#membersFile && !process.isLeaving : isRetired;
     return this.#slots.every(isUpToDate) && this.superseded.length === 0;
   }
 
   /** Starts a process with the same name on a new machine, without stopping this one. */
   replace(process: SimulatedMember): void {
-    const slot = this.#slots.find((each) => each.process === process);
+    const slot = this.#slots.find((candidate) => candidate.process === process);
     if (slot === undefined || !process.isRunning) return;
     this.#world.counts.replaced++;
     slot.process = null;
@@ -101,9 +101,9 @@ export class Deployment {
 
   /** Removes a member permanently, unless it is the last one. */
   shrink(process: SimulatedMember): void {
-    const rest = this.#slots.filter((slot) => slot.process !== process);
-    if (rest.every(({ isRetired }) => isRetired)) return;
-    this.#slots = rest;
+    const remainingSlots = this.#slots.filter((slot) => slot.process !== process);
+    if (remainingSlots.every(({ isRetired }) => isRetired)) return;
+    this.#slots = remainingSlots;
     this.#writeFile();
     process.leave();
   }
@@ -115,12 +115,12 @@ export class Deployment {
   }
 
   #addSlot(machine: Machine): Slot {
-    const slot = { ...this.#newName(), machine, process: null, isRetired: false };
+    const slot = { ...this.#allocateName(), machine, process: null, isRetired: false };
     this.#slots.push(slot);
     return slot;
   }
 
-  #newName(): Pick<Slot, "name" | "index"> {
+  #allocateName(): Pick<Slot, "name" | "index"> {
     const index = this.#nameCount++;
     const letter = String.fromCharCode("a".charCodeAt(0) + index % 26);
     return { name: index < 26 ? letter : `${letter}${Math.floor(index / 26)}`, index };
@@ -129,8 +129,8 @@ export class Deployment {
   #createContact({ name, index, machine }: Slot): Contact {
     const { options: { addressing, discovery, hasFixedPorts }, processes } = this.#world;
     const hosts = { ip: machine.ip, name: name + DOMAIN, forwarded: `192.0.2.${index + 1}` };
-    const isFixed = hasFixedPorts || discovery === "file";
-    const port = isFixed ? FIRST_FIXED_PORT + index : FIRST_EPHEMERAL_PORT + processes.length;
+    const hasFixedPort = hasFixedPorts || discovery === "file";
+    const port = hasFixedPort ? FIRST_FIXED_PORT + index : FIRST_EPHEMERAL_PORT + processes.length;
     return { name, host: hosts[addressing], port };
   }
 
@@ -141,7 +141,7 @@ export class Deployment {
     slot.process = new SimulatedMember(this.#world, {
       contact,
       machine: slot.machine,
-      file: this.#file,
+      file: this.#membersFile,
       onView: (process, view) => this.onView(process, view),
       onExit: (process) => {
         if (slot.process === process) this.#restart(slot, process);
@@ -150,14 +150,14 @@ export class Deployment {
     this.#onStart(slot.process);
   }
 
-  #restart(slot: Slot, exited: SimulatedMember): void {
+  #restart(slot: Slot, exitedProcess: SimulatedMember): void {
     if (this.#isHealed) return this.#startAfter(slot, 0);
     const { options: { faults, discovery }, processRandom: random } = this.#world;
     const isLast = this.#slots.every((other) => other === slot || other.isRetired);
     slot.isRetired = !isLast && random.chance(faults.retireRate);
-    if (slot.isRetired) return this.#world.note("is never restarted", exited);
+    if (slot.isRetired) return this.#world.note("is never restarted", exitedProcess);
     if (random.chance(faults.moveRate)) {
-      if (discovery === "manager" && random.chance(0.5)) Object.assign(slot, this.#newName());
+      if (discovery === "manager" && random.chance(0.5)) Object.assign(slot, this.#allocateName());
       this.#move(slot);
     }
     this.#startAfter(slot, random.between(0, faults.downMaxMs));
@@ -165,7 +165,7 @@ export class Deployment {
 
   #startAfter(slot: Slot, delayMs: Millis): void {
     const { process } = slot;
-    const backoffMs = process?.ending === "failed" ? BACKOFF_MS : 10;
+    const backoffMs = process?.ending === "failed" ? RESTART_BACKOFF_MS : 10;
     this.#world.time.after(Math.max(delayMs, backoffMs), () => {
       if (slot.process === process) this.#start(slot);
     });
@@ -179,12 +179,14 @@ export class Deployment {
   #writeFile(): void {
     const world = this.#world;
     if (world.options.discovery !== "file") return;
-    const isChange = this.#file !== null;
-    this.#file = this.#slots.map((slot) => this.#createContact(slot));
+    const isChange = this.#membersFile !== null;
+    this.#membersFile = this.#slots.map((slot) => this.#createContact(slot));
     if (!isChange) return;
     world.counts.fileChanges++;
-    world.note(`the members file changes to ${this.#file.map(({ name }) => name).join(", ")}`);
-    if (!this.#isRolling) this.#rollOut();
+    world.note(
+      `the members file changes to ${this.#membersFile.map(({ name }) => name).join(", ")}`,
+    );
+    if (!this.#isRollingOut) this.#rollOut();
   }
 
   /**
@@ -192,28 +194,30 @@ export class Deployment {
    * ready.
    */
   #rollOut(): void {
-    this.#isRolling = true;
+    this.#isRollingOut = true;
     this.#world.time.after(ROLLOUT_POLL_MS, () => {
-      const outdated = this.current.filter(({ file }) => file !== this.#file);
-      this.#isRolling = outdated.length > 0;
-      if (!this.#isRolling) return;
+      const outdatedProcesses = this.current.filter(({ file }) => file !== this.#membersFile);
+      this.#isRollingOut = outdatedProcesses.length > 0;
+      if (!this.#isRollingOut) return;
       // A process without the state has nothing to hand over.
-      for (const process of outdated) {
+      for (const process of outdatedProcesses) {
         if (!process.group?.view && process.program.sequence.length === 0) process.leave();
       }
-      if (this.#slots.every((slot) => this.#isReady(slot, outdated))) outdated[0]!.leave();
+      if (this.#slots.every((slot) => this.#isReady(slot, outdatedProcesses))) {
+        outdatedProcesses[0]!.leave();
+      }
       this.#rollOut();
     });
   }
 
   /** Returns whether a rolling restart can proceed without waiting for this member. */
-  #isReady({ process, isRetired }: Slot, outdated: readonly SimulatedMember[]): boolean {
+  #isReady({ process, isRetired }: Slot, outdatedProcesses: readonly SimulatedMember[]): boolean {
     if (!process?.isRunning) return isRetired;
     if (process.isLeaving) return false;
     if (process.group?.status(process.now).state === "member") return true;
-    // The process may never become ready while an old file has its former address, or while its own
-    // file has another member's.
-    return outdated.some((other) => other.hasStaleAddressOf(process)) ||
+    // Don't wait for a process that may never become ready: an old members file has its former
+    // address, or its own file has the former address of another member.
+    return outdatedProcesses.some((other) => other.hasStaleAddressOf(process)) ||
       this.current.some((other) => process.hasStaleAddressOf(other));
   }
 }

@@ -18,7 +18,6 @@ const OPERATOR_POLL_MS: Millis = 1000;
 /** The group doesn't grow beyond this many members. */
 const MAX_MEMBERS = 7;
 
-/** Injects faults during the fault period. */
 export class FaultInjector {
   readonly #world: MemberWorld<SimulatedMember>;
   readonly #deployment: Deployment;
@@ -45,14 +44,14 @@ export class FaultInjector {
       [faults.addressChanges, () => this.#changeAddress()],
       [faults.pauses, () => this.#pause()],
       [faults.crashes, () => this.#crash(this.#pickProcesses(1))],
-      [faults.massCrashes, () => this.#crashMost()],
+      [faults.massCrashes, () => this.#crashMajority()],
       [faults.leaves, () => this.#pickProcesses(1)[0]?.leave()],
       [faults.shutdowns, () => this.#shutDown()],
       [faults.replacements, () => this.#replace()],
       [faults.resizes, () => this.#resize()],
-      [faults.transferFaults, () => this.#provokeTransfer()],
+      [faults.transferFaults, () => this.#triggerTransfer()],
       [faults.managerRestarts, () => this.#restartManager()],
-      [faults.removals, () => this.#callOperator(this.#random.chance(faults.wrongRemovalRate))],
+      [faults.removals, () => this.#simulateOperator(this.#random.chance(faults.wrongRemovalRate))],
       [faults.slowReads, () => this.#stallProgram()],
     ];
   }
@@ -61,66 +60,70 @@ export class FaultInjector {
     const { partitionModes, sideCrashRate } = this.#faults;
     const mode = partitionModes[this.#random.below(partitionModes.length)]!;
     const side = this.#pickProcesses(mode === "isolate" ? 1 : this.#drawCount());
-    const durationMs = this.#cutOff(side, mode, this.#random.chance(0.3));
+    const durationMs = this.#partitionOff(side, mode, this.#random.chance(0.3));
     if (!this.#random.chance(sideCrashRate)) return;
     const machines = side.map(({ machine }) => machine);
-    const isInside = this.#random.chance(0.5);
+    const isIsolated = this.#random.chance(0.5);
     this.#injectAfter(durationMs * this.#random.float(), () => {
       const { running } = this.#deployment;
-      this.#crash(running.filter(({ machine }) => machines.includes(machine) === isInside));
+      this.#crash(running.filter(({ machine }) => machines.includes(machine) === isIsolated));
     });
   }
 
   /**
    * Puts a firewall between the machines of these processes and all others, including machines that
-   * are added later. Returns its duration.
+   * are added later. Returns the duration of the partition.
    */
-  #cutOff(side: readonly SimulatedMember[], mode: PartitionMode, hasManager: boolean): Millis {
+  #partitionOff(
+    side: readonly SimulatedMember[],
+    mode: PartitionMode,
+    includesManager: boolean,
+  ): Millis {
     const { network, counts, manager } = this.#world;
-    const inside = new Set(side.map(({ machine }) => machine));
-    if (hasManager && manager !== null) inside.add(manager.machine);
+    const isolatedMachines = new Set(side.map(({ machine }) => machine));
+    if (includesManager && manager !== null) isolatedMachines.add(manager.machine);
     const durationMs = this.#drawDuration(this.#faults.partitionMaxMs);
     const isOneWay = mode === "one-way";
     const isOutbound = this.#random.chance(0.5);
     network.block((from, to) => {
-      const isAcross = inside.has(from) !== inside.has(to);
-      return isAcross && (!isOneWay || inside.has(from) === isOutbound);
+      const crossesFirewall = isolatedMachines.has(from) !== isolatedMachines.has(to);
+      return crossesFirewall && (!isOneWay || isolatedMachines.has(from) === isOutbound);
     }, durationMs);
     const isRejecting = this.#random.chance(this.#faults.rejectRate);
     counts.partitions++;
     if (isOneWay) counts.oneWay++;
-    if (isRejecting) this.#reject(inside);
+    if (isRejecting) this.#rejectConnections(isolatedMachines);
     const direction = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
     this.#world.note(
       `a firewall ${isRejecting ? "rejects" : "drops"} everything ${direction} ${
-        formatMachines(inside)
+        formatMachines(isolatedMachines)
       } ` +
         `for ${Math.round(durationMs)} ms`,
     );
     return durationMs;
   }
 
-  #reject(inside: ReadonlySet<Machine>): void {
+  #rejectConnections(isolatedMachines: ReadonlySet<Machine>): void {
     const { running } = this.#deployment;
     this.#world.counts.rejecting++;
     for (const process of running) {
-      const isInside = inside.has(process.machine);
+      const isIsolated = isolatedMachines.has(process.machine);
       closeConnections(
         this.#world,
         process,
-        running.filter(({ machine }) => inside.has(machine) !== isInside),
+        running.filter(({ machine }) => isolatedMachines.has(machine) !== isIsolated),
       );
     }
   }
 
   #cutLink(): void {
-    const [one, other] = this.#pickProcesses(2).map(({ machine }) => machine);
-    if (one === undefined || other === undefined || one === other) return;
+    const [source, target] = this.#pickProcesses(2).map(({ machine }) => machine);
+    if (source === undefined || target === undefined || source === target) return;
     const durationMs = this.#drawDuration(this.#faults.partitionMaxMs);
     this.#world.counts.oneWay++;
-    this.#world.network.block((from, to) => from === one && to === other, durationMs);
+    this.#world.network.block((from, to) => from === source && to === target, durationMs);
     this.#world.note(
-      `machine ${one.number} can't send to machine ${other.number} for ${
+      `machine ${source.number} can't send to machine ${target.number} for ${
         Math.round(durationMs)
       } ms`,
     );
@@ -172,7 +175,7 @@ export class FaultInjector {
     }
   }
 
-  #crashMost(): void {
+  #crashMajority(): void {
     const count = this.#deployment.running.length;
     const survivors = this.#random.below(Math.floor(count / 2) + 1);
     this.#crash(this.#pickProcesses(count - survivors));
@@ -188,7 +191,7 @@ export class FaultInjector {
   /** Simulates a scheduler that can't reach some members, and starts them again elsewhere. */
   #replace(): void {
     const side = this.#pickProcesses(this.#drawCount());
-    const durationMs = this.#cutOff(side, "symmetric", false);
+    const durationMs = this.#partitionOff(side, "symmetric", false);
     const delayMs = this.#random.between(0, durationMs / 2);
     for (const process of side) {
       this.#injectAfter(
@@ -205,7 +208,7 @@ export class FaultInjector {
     else this.#deployment.shrink(current[this.#random.below(current.length)]!);
   }
 
-  #provokeTransfer(): void {
+  #triggerTransfer(): void {
     this.#pendingTransferFaults++;
     this.#pickProcesses(1)[0]?.leave();
   }
@@ -215,21 +218,21 @@ export class FaultInjector {
    * `donor` sends the state.
    */
   #disruptTransfer(donor: SimulatedMember, { members, joiners }: View): void {
-    const holders = members.filter((_, position) => !joiners.includes(position));
+    const stateHolders = members.filter((_, position) => !joiners.includes(position));
     if (this.#pendingTransferFaults === 0 || joiners.length === 0) return;
-    if (holders[0]!.id !== donor.id) return;
+    if (stateHolders[0]!.id !== donor.id) return;
     this.#pendingTransferFaults--;
     const spanMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
     this.#injectAfter(this.#random.between(0, spanMs), () => {
       const { running } = this.#deployment;
-      const isHolder = ({ id }: SimulatedMember) => holders.some((holder) => holder.id === id);
+      const isHolder = ({ id }: SimulatedMember) => stateHolders.some((holder) => holder.id === id);
       const joiners = running.filter((process) => !isHolder(process));
       const choices = [[donor], running.filter(isHolder), running.filter(isHolder), joiners];
       const victims = choices[this.#random.below(choices.length)]!;
       const draw = this.#random.float();
       if (draw < 0.6) { for (const process of victims) process.leave(); }
       else if (draw < 0.8) this.#crash(victims);
-      else this.#cutOff(victims, "symmetric", false);
+      else this.#partitionOff(victims, "symmetric", false);
     });
   }
 
@@ -240,12 +243,14 @@ export class FaultInjector {
     manager?.restart(downMs, this.#random.chance(managerResetRate));
   }
 
-  /** The operator keeps checking until a removal has been accepted. */
-  #callOperator(isCareless: boolean): void {
-    const stuck = this.#pickProcesses(Infinity).find((process) => awaitedNames(process).length > 0);
-    const policy = isCareless ? "careless" : "careful";
-    if (stuck !== undefined && removeAwaited(this.#world, stuck, policy)) return;
-    this.#injectAfter(OPERATOR_POLL_MS, () => this.#callOperator(isCareless));
+  /** Simulates an operator who keeps checking until a removal has been accepted. */
+  #simulateOperator(removesLiveMembers: boolean): void {
+    const stuckProcess = this.#pickProcesses(Infinity).find((process) =>
+      awaitedNames(process).length > 0
+    );
+    const policy = removesLiveMembers ? "unsafe" : "safe";
+    if (stuckProcess !== undefined && removeAwaited(this.#world, stuckProcess, policy)) return;
+    this.#injectAfter(OPERATOR_POLL_MS, () => this.#simulateOperator(removesLiveMembers));
   }
 
   /** Injects a fault after a delay, unless the fault period has ended by then. */

@@ -8,7 +8,7 @@ import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { MemberProcess, MemberWorld } from "./member_world.ts";
 
 /** The longest delay between two connection attempts. */
-const RECONNECT_MS: Millis = 1000;
+const MAX_RECONNECT_DELAY_MS: Millis = 1000;
 
 /**
  * Closes the connections from `watchers` to a process, and refuses new ones. The cause is the
@@ -20,7 +20,7 @@ export function closeConnections(
   watchers: readonly MemberProcess[],
 ): void {
   for (const watcher of watchers) {
-    const member = findWatched(watcher, process);
+    const member = findWatchedMember(watcher, process);
     if (member === undefined) continue;
     if (!process.isRunning && !network.canConnect(watcher.machine, process.machine)) continue;
     const isLocal = watcher.machine === process.machine;
@@ -33,35 +33,35 @@ export function closeConnections(
 }
 
 /**
- * Simulates the watchers of the previous process on this port connecting to the new process, which
- * asks its kernel and attests that the previous one has exited.
+ * Simulates exit attestation. The watchers of the previous process on this port connect to the new
+ * process, which asks its kernel and attests that the previous process has exited.
  */
 export function attestPredecessor(
   { processes, network, processRandom, counts }: MemberWorld,
   process: MemberProcess,
 ): void {
   const { machine, contact: { port } } = process;
-  const earlier = processes.findLast((other) =>
+  const predecessor = processes.findLast((other) =>
     other !== process && other.machine === machine && other.contact.port === port
   );
-  if (earlier === undefined || earlier.hasVanished) return;
+  if (predecessor === undefined || predecessor.hasVanished) return;
   const connect = (watcher: MemberProcess) => {
-    const member = findWatched(watcher, earlier);
+    const member = findWatchedMember(watcher, predecessor);
     if (member === undefined || !process.isRunning || !process.isAddressable) return;
     if (process.isPaused || !network.canConnect(watcher.machine, machine)) {
-      return watcher.after(RECONNECT_MS, () => connect(watcher));
+      return watcher.after(MAX_RECONNECT_DELAY_MS, () => connect(watcher));
     }
     counts.proofs++;
     watcher.act((group) => group.markDead(member));
   };
   for (const watcher of processes) {
-    if (findWatched(watcher, earlier) === undefined) continue;
-    watcher.after(processRandom.between(0, RECONNECT_MS), () => connect(watcher));
+    if (findWatchedMember(watcher, predecessor) === undefined) continue;
+    watcher.after(processRandom.between(0, MAX_RECONNECT_DELAY_MS), () => connect(watcher));
   }
 }
 
 /** Returns the process's entry in the watcher's view; undefined if the watcher doesn't watch it. */
-function findWatched(watcher: MemberProcess, process: MemberProcess): Member | undefined {
+function findWatchedMember(watcher: MemberProcess, process: MemberProcess): Member | undefined {
   if (watcher === process || !watcher.isRunning) return undefined;
   return watcher.group?.members.find(({ id }) => id === process.id);
 }

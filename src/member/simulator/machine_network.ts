@@ -6,18 +6,18 @@ import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simul
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberCounts, MemberFaults } from "./member_options.ts";
 
-/** Only a state transfer produces larger datagrams; the programs' messages are small. */
-const BULK_BYTES = 1000;
+/** Only a state transfer produces datagrams above this size; program messages are small. */
+const BULK_THRESHOLD_BYTES = 1000;
 
 /** A full datagram that would wait longer than this for its sender's link is dropped. */
-const QUEUE_MS: Millis = 300;
+const MAX_QUEUE_DELAY_MS: Millis = 300;
 
 /**
- * A peer counts as silent after the first time, and its name is then resolved at the second
- * interval, as in `AddressBook`.
+ * As in `AddressBook`: a peer counts as silent after `SILENCE_MS`, and its name is then resolved
+ * again every `RESOLVE_INTERVAL_MS`.
  */
 const SILENCE_MS: Millis = 1000;
-const LOOK_UP_AGAIN_MS: Millis = 2000;
+const RESOLVE_INTERVAL_MS: Millis = 2000;
 
 /** Arrival order is tracked for this many machines. Further machines share their counters. */
 const TRACKED_MACHINES = 16;
@@ -30,7 +30,7 @@ export class Machine {
   readonly number: number;
   /** The machine's first IP address, which keeps routing to it. */
   readonly ip: string;
-  /** How often its IP address has changed. */
+  /** The number of times that its IP address has changed. */
   addressChanges = 0;
   /** When the machine's link will have sent all queued full datagrams. */
   bulkSentAt: Millis = 0;
@@ -54,29 +54,28 @@ export type Datagram = Uint8Array | object;
 /** Returns whether traffic from one machine to another is blocked. */
 export type Firewall = (from: Machine, to: Machine) => boolean;
 
-/** The network between the machines. */
 export class MachineNetwork {
   readonly #time: VirtualTime;
   readonly #faults: MemberFaults;
   readonly #counts: MemberCounts;
   readonly #links: SimulatedNetwork;
-  readonly #order = new ArrivalOrder(TRACKED_MACHINES);
+  readonly #arrivalOrder = new ArrivalOrder(TRACKED_MACHINES);
   /** The machine to which each IP address and host name currently routes. */
   readonly #hosts = new Map<string, Machine>();
   readonly #firewalls = new Set<Firewall>();
-  #machines = 0;
+  #machineCount = 0;
   #isHealed = false;
 
   constructor(time: VirtualTime, faults: MemberFaults, counts: MemberCounts, random: Random) {
     this.#time = time;
     this.#faults = faults;
     this.#counts = counts;
-    // All links are alike, so a single one draws their delays and losses.
+    // All links have the same properties, so one simulated link draws all delays and losses.
     this.#links = new SimulatedNetwork({ size: 1, faults, links: null, random, counts });
   }
 
   get sentCount(): number {
-    return this.#order.sentCount;
+    return this.#arrivalOrder.sentCount;
   }
 
   /** The mean round-trip time. */
@@ -85,7 +84,7 @@ export class MachineNetwork {
   }
 
   addMachine(): Machine {
-    const machine = new Machine(++this.#machines);
+    const machine = new Machine(++this.#machineCount);
     this.#hosts.set(machine.ip, machine);
     return machine;
   }
@@ -106,21 +105,21 @@ export class MachineNetwork {
   }
 
   /** Returns whether TCP works between two machines, which needs both directions. */
-  canConnect(one: Machine, other: Machine): boolean {
-    return !this.#isBlocked(one, other) && !this.#isBlocked(other, one);
+  canConnect(a: Machine, b: Machine): boolean {
+    return !this.#isBlocked(a, b) && !this.#isBlocked(b, a);
   }
 
   /** Sends a datagram, which may be lost, delayed or duplicated. */
   transmit(source: Socket, to: Machine, port: number, datagram: Datagram): void {
     const from = source.machine;
-    const number = this.#order.sent();
+    const number = this.#arrivalOrder.sent();
     if (this.#isBlocked(from, to)) return void this.#counts.cut++;
-    const queuedMs = this.#queue(from, datagram);
+    const queuedMs = this.#enqueue(from, datagram);
     if (queuedMs === null) return void this.#counts.overflowed++;
     const arrive = () => {
       const sender = from.number % TRACKED_MACHINES;
       const receiver = to.number % TRACKED_MACHINES;
-      if (this.#order.isOvertaken(number, sender, receiver)) this.#counts.reordered++;
+      if (this.#arrivalOrder.isOvertaken(number, sender, receiver)) this.#counts.reordered++;
       to.ports.get(port)?.(datagram, source);
     };
     this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));
@@ -135,23 +134,23 @@ export class MachineNetwork {
 
   #isBlocked(from: Machine, to: Machine): boolean {
     if (from === to) return false;
-    for (const blocks of this.#firewalls) if (blocks(from, to)) return true;
+    for (const firewall of this.#firewalls) if (firewall(from, to)) return true;
     return false;
   }
 
   /** Returns how long a datagram waits for its sender's link; null if it is dropped there. */
-  #queue(from: Machine, datagram: Datagram): Millis | null {
-    const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_BYTES;
+  #enqueue(from: Machine, datagram: Datagram): Millis | null {
+    const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_THRESHOLD_BYTES;
     if (!isBulk || this.#isHealed) return 0;
     const { nowMs } = this.#time;
-    if (from.bulkSentAt - nowMs > QUEUE_MS) return null;
+    if (from.bulkSentAt - nowMs > MAX_QUEUE_DELAY_MS) return null;
     from.bulkSentAt = Math.max(nowMs, from.bulkSentAt) + this.#faults.transferDelayMs;
     return from.bulkSentAt - nowMs;
   }
 }
 
 /** A cached name resolution. */
-interface CachedName {
+interface DnsEntry {
   readonly machine: Machine;
   /** The machine's number of address changes when the name was resolved. */
   readonly addressChanges: number;
@@ -161,9 +160,9 @@ interface CachedName {
 /** One process's cache of host names. It keeps an address for as long as the peer answers. */
 export class NameCache {
   readonly #network: MachineNetwork;
-  readonly #entries = new Map<string, CachedName>();
-  /** When each socket was last heard from, by `socketKey`. */
-  readonly #heardAt = new Map<number, Millis>();
+  readonly #entries = new Map<string, DnsEntry>();
+  /** When the last datagram from each socket arrived, by `socketKey`. */
+  readonly #lastArrivalAt = new Map<number, Millis>();
 
   constructor(network: MachineNetwork) {
     this.#network = network;
@@ -171,7 +170,7 @@ export class NameCache {
 
   /** Records that a datagram has arrived from this socket. */
   recordArrival({ machine, port }: Socket, now: Millis): void {
-    this.#heardAt.set(socketKey(machine, port), now);
+    this.#lastArrivalAt.set(socketKey(machine, port), now);
   }
 
   /**
@@ -191,13 +190,13 @@ export class NameCache {
   }
 
   #needsRefresh(
-    { machine, addressChanges, resolvedAt }: CachedName,
+    { machine, addressChanges, resolvedAt }: DnsEntry,
     port: number,
     now: Millis,
   ): boolean {
-    if (now - resolvedAt < LOOK_UP_AGAIN_MS) return false;
-    const heardAt = this.#heardAt.get(socketKey(machine, port)) ?? -Infinity;
-    return addressChanges !== machine.addressChanges || now - heardAt >= SILENCE_MS;
+    if (now - resolvedAt < RESOLVE_INTERVAL_MS) return false;
+    const lastArrivalAt = this.#lastArrivalAt.get(socketKey(machine, port)) ?? -Infinity;
+    return addressChanges !== machine.addressChanges || now - lastArrivalAt >= SILENCE_MS;
   }
 }
 

@@ -11,20 +11,20 @@ import { type MemberParts, REAL_PARTS } from "./member_parts.ts";
 export interface MemberBug {
   /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop that describes the bug and its effect. */
+  /** Describes the bug and its effect in one sentence, without a final period. */
   readonly explanation: string;
   /** The property that the bug violates. */
   readonly caughtBy: string;
   readonly parts: Partial<MemberParts>;
 }
 
-class RefusalIsProof extends ProgramGroup {
+class RefusalIsProofGroup extends ProgramGroup {
   override suspect(member: Member): void {
     this.markDead(member);
   }
 }
 
-class SameNameIsProof extends ProgramGroup {
+class SameNameIsProofGroup extends ProgramGroup {
   override receive(message: ViewMessage, now: Millis): boolean {
     const { from, body } = message;
     const isNameConflict = body.type === "join" &&
@@ -34,7 +34,7 @@ class SameNameIsProof extends ProgramGroup {
   }
 }
 
-class OutdatedContinues extends ProgramGroup {
+class OutdatedContinuesGroup extends ProgramGroup {
   override tick(now: Millis): void {
     const { reason, waitingFor } = this.status(now);
     if (reason === "outdated") { for (const name of waitingFor) this.remove(name, now); }
@@ -42,47 +42,47 @@ class OutdatedContinues extends ProgramGroup {
   }
 }
 
-class LeavesDuringTransfer extends ProgramGroup {
-  #hasCutTransferShort = false;
+class LeaveDuringTransferGroup extends ProgramGroup {
+  #hasAbortedTransfer = false;
 
   override get leaveFailure(): string | null {
-    return this.#hasCutTransferShort ? null : super.leaveFailure;
+    return this.#hasAbortedTransfer ? null : super.leaveFailure;
   }
 
   override tick(now: Millis): void {
     super.tick(now);
     if (!this.isHandingOver || this.undelivered > 0) return;
-    this.#hasCutTransferShort = true;
+    this.#hasAbortedTransfer = true;
     this.abandon();
   }
 }
 
-class LeavesWithoutError extends ProgramGroup {
+class SilentLeaveGroup extends ProgramGroup {
   override get leaveFailure(): string | null {
     return null;
   }
 }
 
 /** Returns a program from which some events are hidden. */
-function hideEvents(isHidden: (news: NamedGroupEvent) => boolean, program: Program): Program {
+function hideEvents(isHidden: (event: NamedGroupEvent) => boolean, program: Program): Program {
   return withOverrides(program, {
-    onEvent: (news) => {
-      if (!isHidden(news)) program.onEvent(news);
+    onEvent: (event) => {
+      if (!isHidden(event)) program.onEvent(event);
     },
   });
 }
 
 /**
- * Creates a group that rejoins with a new protocol instance, where the real one stops with an
- * error.
+ * Creates a group that rejoins with a new protocol instance, whereas the real group would stop with
+ * an error.
  */
 const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, outbox, now) => {
   let hasFailed = false;
-  const uninformedProgram = hideEvents(({ type }) => {
+  const filteredProgram = hideEvents(({ type }) => {
     hasFailed ||= type === "failed";
     return type === "failed";
   }, program);
-  let group = new ProgramGroup(options, uninformedProgram, outbox, now);
+  let group = new ProgramGroup(options, filteredProgram, outbox, now);
   let contacts: Parameters<ProgramGroup["setContacts"]> = [[]];
   const overrides: Partial<ProgramGroup> = {
     setContacts: (...list) => group.setContacts(...contacts = list),
@@ -92,7 +92,7 @@ const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, 
       hasFailed = false;
       const self = { ...group.self, id: (group.self.id + 2 ** 16) % 2 ** 32 };
       program.restore(null, 0);
-      group = new ProgramGroup({ ...options, self }, uninformedProgram, outbox, now);
+      group = new ProgramGroup({ ...options, self }, filteredProgram, outbox, now);
       group.setContacts(...contacts);
     },
     // The new instance didn't request the snapshots that are still in progress.
@@ -108,7 +108,7 @@ const BUGS: readonly MemberBug[] = [
       "a closed and refused connection counts as proof that a member has died, so both sides of " +
       "a rejecting firewall continue",
     caughtBy: "one-sequence",
-    parts: { makeGroup: (...args) => new RefusalIsProof(...args) },
+    parts: { makeGroup: (...args) => new RefusalIsProofGroup(...args) },
   },
   {
     name: "same-name-is-proof",
@@ -116,7 +116,7 @@ const BUGS: readonly MemberBug[] = [
       "a joiner with the name of an unreachable member counts as proof that this member has " +
       "died, so a scheduler that replaces it splits the group",
     caughtBy: "one-sequence",
-    parts: { makeGroup: (...args) => new SameNameIsProof(...args) },
+    parts: { makeGroup: (...args) => new SameNameIsProofGroup(...args) },
   },
   {
     name: "outdated-continues",
@@ -126,8 +126,9 @@ const BUGS: readonly MemberBug[] = [
     caughtBy: "durability",
     parts: {
       makeGroup: (options, program, ...rest) => {
-        const isWarning = (news: NamedGroupEvent) => news.type === "warning" && !!news.isMinority;
-        return new OutdatedContinues(options, hideEvents(isWarning, program), ...rest);
+        const isMinorityWarning = (event: NamedGroupEvent) =>
+          event.type === "warning" && !!event.isMinority;
+        return new OutdatedContinuesGroup(options, hideEvents(isMinorityWarning, program), ...rest);
       },
     },
   },
@@ -137,13 +138,13 @@ const BUGS: readonly MemberBug[] = [
       "a leaving member doesn't wait until its joiner has the state, and takes the only copy " +
       "with it",
     caughtBy: "clean-leave",
-    parts: { makeGroup: (...args) => new LeavesDuringTransfer(...args) },
+    parts: { makeGroup: (...args) => new LeaveDuringTransferGroup(...args) },
   },
   {
     name: "leave-never-fails",
     explanation: "a member that times out and leaves with undelivered messages reports no error",
     caughtBy: "clean-leave",
-    parts: { makeGroup: (...args) => new LeavesWithoutError(...args) },
+    parts: { makeGroup: (...args) => new SilentLeaveGroup(...args) },
   },
   {
     name: "silent-bootstrap",

@@ -20,17 +20,17 @@ export const MEMBER_COSTS = {
 export function memberCosts(
   history: MemberHistory,
   { members }: MemberSimulationOptions,
-  recoveredMs: Millis | null,
-  datagrams: number,
+  recoveryTimeMs: Millis | null,
+  datagramCount: number,
 ): Costs {
   const views = new Set(
     history.flatMap((event) => event.event === "view" ? [`${event.group} ${event.number}`] : []),
   );
-  const processes = history.filter(({ event }) => event === "started").length;
+  const processCount = history.filter(({ event }) => event === "started").length;
   const seconds = (history.at(-1)?.at ?? 0) / 1000;
   const costs: Partial<Record<keyof typeof MEMBER_COSTS, number>> = {};
-  if (recoveredMs !== null) costs.recovery = recoveredMs / 1000;
-  if (processes > 0) costs.views = views.size / processes;
-  if (seconds > 0) costs.datagrams = datagrams / seconds / members;
+  if (recoveryTimeMs !== null) costs.recovery = recoveryTimeMs / 1000;
+  if (processCount > 0) costs.views = views.size / processCount;
+  if (seconds > 0) costs.datagrams = datagramCount / seconds / members;
   return costs;
 }

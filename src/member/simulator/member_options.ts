@@ -305,5 +305,5 @@ export function noMemberCounts() {
   } satisfies FaultCounts & Record<string, number>;
 }
 
-/** How often each kind of event occurred in a run. */
+/** The number of events of each kind in a run. The keys are part of the JSON output. */
 export type MemberCounts = ReturnType<typeof noMemberCounts>;

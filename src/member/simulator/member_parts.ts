@@ -37,7 +37,10 @@ export interface DatagramCodec extends NamedGroupOutbox {
   ): void;
 }
 
-/** The class of the codec. It belongs to the host layer, so the caller of a simulation passes it in. */
+/**
+ * The codec's constructor. The codec belongs to the host layer, which simulators can't import, so
+ * the caller passes it in.
+ */
 export type DatagramCodecClass = new (options: {
   readonly order: Order;
   readonly send: (to: Member, datagram: Uint8Array) => void;

@@ -3,7 +3,9 @@
  * group must recover.
  */
 
+import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
+import type { Registrant, Registry, RegistryOptions } from "../../manager/protocol/registry.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
@@ -15,7 +17,7 @@ import type {
 } from "../history/member_history.ts";
 import { Deployment } from "./deployment.ts";
 import { FaultInjector } from "./fault_injector.ts";
-import { MachineNetwork } from "./machine_network.ts";
+import { type Machine, MachineNetwork } from "./machine_network.ts";
 import { memberCosts } from "./member_costs.ts";
 import {
   type MemberCounts,
@@ -23,18 +25,17 @@ import {
   noMemberCounts,
 } from "./member_options.ts";
 import { type DatagramCodecClass, type MemberParts, REAL_PARTS } from "./member_parts.ts";
-import type { MemberWorld } from "./member_world.ts";
+import type { ManagerProcess, MemberWorld } from "./member_world.ts";
 import { Recovery, type RecoveryResult } from "./recovery.ts";
-import { SimulatedManager } from "./simulated_manager.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { replacePredecessor } from "./simulated_operator.ts";
 
-/** The labels of random streams. */
+/** The IDs of the PRNG streams. */
 const NETWORK_STREAM = 1;
 const PROCESS_STREAM = 3;
 
 /** The counter for each way in which a process exits. */
-const ENDING_COUNTS = {
+const COUNTER_BY_EXIT_KIND = {
   "crashed": "crashed",
   "left": "left",
   "leave-failed": "failedLeaves",
@@ -49,7 +50,6 @@ export interface MemberSimulationResult extends WorldResult {
   readonly costs: Costs;
 }
 
-/** One simulated run. */
 export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   implements MemberWorld<SimulatedMember> {
   readonly parts: MemberParts;
@@ -62,9 +62,9 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
 
   readonly #history: MemberEvent[] = [];
   readonly #deployment: Deployment;
-  #messages = 0;
+  #messageCount = 0;
   #recovery: Recovery | null = null;
-  #recovered: RecoveryResult = { unsettled: null, recoveredMs: null };
+  #recoveryResult: RecoveryResult = { unsettled: null, recoveredMs: null };
 
   constructor(options: MemberSimulationOptions, Codec: DatagramCodecClass) {
     super(options);
@@ -85,7 +85,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
 
   record(event: UntimedEvent): void {
     this.#history.push({ ...event, at: this.time.nowMs });
-    this.#count(event);
+    this.#countEvent(event);
     if (event.event === "delivered") this.time.note(event.message);
     if (event.event === "view" || (event.event === "ended" && event.how !== "failed")) {
       this.#recovery?.recordProgress();
@@ -97,12 +97,12 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   }
 
   nextMessage(): MessageNumber {
-    return ++this.#messages;
+    return ++this.#messageCount;
   }
 
   /** Returns the result, once `advance` has returned true. */
   result(): MemberSimulationResult {
-    const { unsettled, recoveredMs } = this.#recovered;
+    const { unsettled, recoveredMs } = this.#recoveryResult;
     const history = this.#history;
     const costs = memberCosts(history, this.options, recoveredMs, this.network.sentCount);
     return { ...this.outcome, history, faults: this.counts, unsettled, costs };
@@ -115,12 +115,12 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     this.#deployment.heal();
     for (const process of this.processes) process.resume();
     this.#recovery = new Recovery(this, this.#deployment, (result) => {
-      this.#recovered = result;
+      this.#recoveryResult = result;
       this.end();
     });
   }
 
-  #count(event: UntimedEvent): void {
+  #countEvent(event: UntimedEvent): void {
     const { counts } = this;
     switch (event.event) {
       case "view":
@@ -136,7 +136,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
         if (event.isWrong) counts.wrongRemovals++;
         break;
       case "ended":
-        counts[ENDING_COUNTS[event.how]]++;
+        counts[COUNTER_BY_EXIT_KIND[event.how]]++;
         break;
       case "minority":
         counts.minorities++;
@@ -144,5 +144,60 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
       case "manager-reset":
         counts.managerResets++;
     }
+  }
+}
+
+/** The registry's member limit; more than any run needs. */
+const MAX_REGISTERED_MEMBERS = 1000;
+
+/** The real registry, in a process that can be restarted or partitioned off. */
+class SimulatedManager implements ManagerProcess {
+  readonly #world: MemberWorld;
+  #registry: Registry<Registrant>;
+  /** When the running process started; null while the manager is down. */
+  #upSince: Millis | null = -Infinity;
+
+  readonly machine: Machine;
+
+  /** Creates a manager that has been up for a long time. */
+  constructor(world: MemberWorld) {
+    this.#world = world;
+    this.machine = world.network.addMachine();
+    this.#registry = this.#makeRegistry([]);
+  }
+
+  get upMs(): Millis {
+    return this.#world.time.nowMs - (this.#upSince ?? Infinity);
+  }
+
+  /** Returns the registry if this machine can reach the manager now, or else null. */
+  reach(from: Machine): Registry<Registrant> | null {
+    const isReachable = this.#upSince !== null &&
+      this.#world.network.canConnect(from, this.machine);
+    return isReachable ? this.#registry : null;
+  }
+
+  /**
+   * Stops the manager, and restarts it after `downMs`.
+   *
+   * @param isReset Whether its stored state is lost.
+   */
+  restart(downMs: Millis, isReset: boolean): void {
+    const world = this.#world;
+    if (this.#upSince === null) return;
+    this.#upSince = null;
+    world.counts.managerRestarts++;
+    world.note("the manager stops");
+    world.time.after(downMs, () => {
+      this.#registry = this.#makeRegistry(isReset ? [] : this.#registry.stored);
+      this.#upSince = world.time.nowMs;
+      if (isReset) world.record({ event: "manager-reset" });
+      else world.note("the manager restarts with its stored state");
+    });
+  }
+
+  #makeRegistry(stored: RegistryOptions["stored"]): Registry<Registrant> {
+    const { parts, options: { leaseMs } } = this.#world;
+    return parts.makeRegistry({ leaseMs, maxMembers: MAX_REGISTERED_MEMBERS, stored });
   }
 }

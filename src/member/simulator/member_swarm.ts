@@ -8,8 +8,8 @@ import {
   plainMemberRun,
 } from "./member_options.ts";
 
-/** Separate from the streams that the run itself uses. */
-const STREAM = 6;
+/** The PRNG stream for drawing options; distinct from those that the run uses. */
+const OPTIONS_STREAM = 6;
 
 /**
  * The main kind of fault in a run, with its share of runs. Runs specialize because one kind of
@@ -19,7 +19,7 @@ const STREAM = 6;
  * - `firewalls`: partitions and dying proxies; sometimes one side crashes behind the firewall.
  * - `scheduler`: members are replaced while they still run.
  * - `restarts`: crashes and leaves of some and of all members.
- * - `transfers`: slow state transfers, and faults aimed at them.
+ * - `transfers`: slow state transfers, and faults that target them.
  * - `resizes`: members are added and removed.
  * - `manager`: the manager restarts while members can't reach it.
  * - `operator`: an operator removes members, some of which are alive.
@@ -42,29 +42,29 @@ type Profile = typeof PROFILES[number][0];
  * command line can express them exactly.
  */
 export function drawMemberRun(seed: number): MemberSimulationOptions {
-  const random = new Random([seed, STREAM]);
-  const isOn = (probability = 0.5) => random.chance(probability);
+  const random = new Random([seed, OPTIONS_STREAM]);
+  const chance = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const upTo = (max: number) => 1 + random.below(max);
-  const maybeUpTo = (max: number, probability = 0.4) => isOn(probability) ? upTo(max) : 0;
-  const rate = (probability = 0.4) => isOn(probability) ? between(0.2, 1) : 0;
+  const maybeUpTo = (max: number, probability = 0.4) => chance(probability) ? upTo(max) : 0;
+  const maybeRate = (probability = 0.4) => chance(probability) ? between(0.2, 1) : 0;
   const profile = drawProfile(random);
-  const members = isOn() ? 3 : isOn() ? 2 : isOn(0.95) ? 4 + random.below(2) : 1;
-  const hasState = profile === "transfers" || isOn(0.1);
+  const members = chance() ? 3 : chance() ? 2 : chance(0.95) ? 4 + random.below(2) : 1;
+  const hasState = profile === "transfers" || chance(0.1);
   const run: MemberSimulationOptions = {
     ...plainMemberRun(seed),
     members,
-    perMachine: isOn(0.75) ? 1 : upTo(members),
-    discovery: profile === "manager" || (profile !== "resizes" && isOn()) || isOn(0.1)
+    perMachine: chance(0.75) ? 1 : upTo(members),
+    discovery: profile === "manager" || (profile !== "resizes" && chance()) || chance(0.1)
       ? "manager"
       : "file",
-    addressing: isOn() ? "ip" : isOn(0.7) ? "name" : "forwarded",
-    hasFixedPorts: isOn(),
-    order: isOn(0.75) ? "lamport" : "sequencer",
-    failureTimeoutMs: isOn(0.7) ? 1000 : 1000 + 100 * random.below(15),
-    leaseMs: isOn() ? 10_000 : 1000 * (2 + random.below(5)),
+    addressing: chance() ? "ip" : chance(0.7) ? "name" : "forwarded",
+    hasFixedPorts: chance(),
+    order: chance(0.75) ? "lamport" : "sequencer",
+    failureTimeoutMs: chance(0.7) ? 1000 : 1000 + 100 * random.below(15),
+    leaseMs: chance() ? 10_000 : 1000 * (2 + random.below(5)),
     intervalMaxMs: between(1000, 4000),
-    logBytes: hasState || isOn() ? 30 + random.below(200) : 16 * 2 ** 20,
+    logBytes: hasState || chance() ? 30 + random.below(200) : 16 * 2 ** 20,
     stateBytes: hasState ? 1000 * (2 + random.below(20)) : 0,
     faults: { ...drawNetwork(), ...drawFaults() },
     faultPeriodMs: 1000 * (profile === "manager" ? 14 : 5 + random.below(6)),
@@ -72,23 +72,23 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   return {
     ...run,
     faults: { ...run.faults, slowReads: maybeUpTo(3, 0.15) },
-    isReplacing: isOn(0.1),
+    isReplacing: chance(0.1),
   };
 
   function drawNetwork(): MemberFaults {
-    const isBad = isOn(profile === "anything" ? 0.5 : 0.15);
-    const delayMinMs = isOn(0.7) ? between(0.1, 1) : between(1, 30);
+    const isLossy = chance(profile === "anything" ? 0.5 : 0.15);
+    const delayMinMs = chance(0.7) ? between(0.1, 1) : between(1, 30);
     return {
       ...NO_MEMBER_FAULTS,
       delayMinMs,
-      delayMeanMs: isOn() ? between(delayMinMs, 2 * delayMinMs) : delayMinMs,
-      lossRate: isBad ? between(0, 0.15) : 0,
-      duplicateRate: isBad && isOn() ? between(0, 0.2) : 0,
-      reorderRate: isBad && isOn() ? between(0, 0.3) : 0,
+      delayMeanMs: chance() ? between(delayMinMs, 2 * delayMinMs) : delayMinMs,
+      lossRate: isLossy ? between(0, 0.15) : 0,
+      duplicateRate: isLossy && chance() ? between(0, 0.2) : 0,
+      reorderRate: isLossy && chance() ? between(0, 0.3) : 0,
       partitionMaxMs: 1000 * (2 + random.below(7)),
       pauseMaxMs: 1000 * upTo(5),
-      downMaxMs: isOn(0.6) ? between(10, 800) : between(800, 5000),
-      silentCrashRate: rate(),
+      downMaxMs: chance(0.6) ? between(10, 800) : between(800, 5000),
+      silentCrashRate: maybeRate(),
       transferDelayMs: hasState ? between(5, 100) : 0,
     };
   }
@@ -96,12 +96,12 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   function drawFaults(): Partial<MemberFaults> {
     switch (profile) {
       case "anything":
-        return drawAnything();
+        return drawMixedFaults();
       case "firewalls":
         return {
           partitions: upTo(3),
-          rejectRate: rate(0.7),
-          sideCrashRate: rate(0.6),
+          rejectRate: maybeRate(0.7),
+          sideCrashRate: maybeRate(0.6),
           linkCuts: maybeUpTo(3),
           proxyFailures: maybeUpTo(2),
           addressChanges: maybeUpTo(2),
@@ -111,8 +111,8 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
         return {
           replacements: upTo(2),
           crashes: maybeUpTo(2),
-          moveRate: rate(),
-          rejectRate: rate(),
+          moveRate: maybeRate(),
+          rejectRate: maybeRate(),
         };
       case "restarts":
         return {
@@ -121,8 +121,8 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
           leaves: maybeUpTo(4),
           shutdowns: maybeUpTo(1),
           pauses: maybeUpTo(2),
-          moveRate: rate(0.3),
-          retireRate: rate(0.2),
+          moveRate: maybeRate(0.3),
+          retireRate: maybeRate(0.2),
           removals: maybeUpTo(2),
         };
       case "transfers":
@@ -132,7 +132,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
       case "manager":
         return {
           managerRestarts: upTo(3),
-          managerResetRate: rate(0.6),
+          managerResetRate: maybeRate(0.6),
           partitions: maybeUpTo(2, 0.7),
           partitionMaxMs: 14_000,
           replacements: maybeUpTo(2, 0.6),
@@ -142,20 +142,20 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
       case "operator":
         return {
           partitions: upTo(2),
-          sideCrashRate: rate(),
+          sideCrashRate: maybeRate(),
           massCrashes: maybeUpTo(1),
           replacements: maybeUpTo(1, 0.2),
           removals: upTo(3),
-          wrongRemovalRate: isOn(0.6) ? 1 : 0,
+          wrongRemovalRate: chance(0.6) ? 1 : 0,
         };
     }
   }
 
-  function drawAnything(): Partial<MemberFaults> {
+  function drawMixedFaults(): Partial<MemberFaults> {
     return {
       partitions: maybeUpTo(3),
-      rejectRate: rate(),
-      sideCrashRate: rate(0.2),
+      rejectRate: maybeRate(),
+      sideCrashRate: maybeRate(0.2),
       linkCuts: maybeUpTo(3),
       proxyFailures: maybeUpTo(2),
       addressChanges: maybeUpTo(2),
@@ -164,15 +164,15 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
       massCrashes: maybeUpTo(1, 0.2),
       leaves: maybeUpTo(3),
       shutdowns: maybeUpTo(1, 0.1),
-      retireRate: rate(0.15),
-      moveRate: rate(0.3),
+      retireRate: maybeRate(0.15),
+      moveRate: maybeRate(0.3),
       replacements: maybeUpTo(1, 0.2),
       resizes: maybeUpTo(2, 0.3),
       transferFaults: maybeUpTo(2, 0.2),
       managerRestarts: maybeUpTo(2),
-      managerResetRate: rate(),
+      managerResetRate: maybeRate(),
       removals: maybeUpTo(2, 0.3),
-      wrongRemovalRate: rate(0.2),
+      wrongRemovalRate: maybeRate(0.2),
     };
   }
 }

@@ -25,7 +25,7 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   readonly parts: MemberParts;
   readonly Codec: DatagramCodecClass;
   readonly time: VirtualTime;
-  /** The random stream of processes and their supervisors. */
+  /** The PRNG stream of processes and their supervisors. */
   readonly processRandom: Random;
   readonly counts: MemberCounts;
   readonly network: MachineNetwork;
@@ -35,7 +35,7 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   readonly processes: Process[];
   /** Adds an event to the history. */
   record(event: UntimedEvent): void;
-  /** Adds a remark to the history, for the timeline. */
+  /** Adds a note to the history, for the timeline. */
   note(text: string, process?: MemberProcess): void;
   /** Returns the number of a new message. */
   nextMessage(): MessageNumber;
@@ -43,7 +43,10 @@ export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   defect(description: string): void;
 }
 
-/** A process as its own components see it. `SimulatedMember` implements and documents these members. */
+/**
+ * The view that a process's components have of it. `SimulatedMember` implements and documents this
+ * interface.
+ */
 export interface MemberProcess {
   readonly number: ProcessNumber;
   readonly id: number;
@@ -61,10 +64,10 @@ export interface MemberProcess {
   setContacts(list: ContactList): void;
   handleEvent(event: NamedGroupEvent): void;
   recordView(): void;
-  exit(how: Ending, reason?: string | null): void;
+  exit(exitKind: Ending, reason?: string | null): void;
 }
 
-/** The manager. `SimulatedManager` implements and documents these members. */
+/** `SimulatedManager` implements and documents this interface. */
 export interface ManagerProcess {
   readonly machine: Machine;
   readonly upMs: Millis;

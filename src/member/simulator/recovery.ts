@@ -14,14 +14,14 @@ import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { removeAwaited } from "./simulated_operator.ts";
 
-const INSPECT_EVERY_MS: Millis = 250;
+const INSPECTION_INTERVAL_MS: Millis = 250;
 
 /**
- * A replaced process is asked to leave within the first time, and is killed if it still runs after
- * the grace period.
+ * A replaced process is asked to leave within `MAX_STOP_DELAY_MS`, and is killed if it still runs
+ * `KILL_GRACE_MS` later.
  */
-const STOP_WITHIN_MS: Millis = 3000;
-const GRACE_MS: Millis = 7000;
+const MAX_STOP_DELAY_MS: Millis = 3000;
+const KILL_GRACE_MS: Millis = 7000;
 
 /** After intervening, the operator checks again this often. */
 const OPERATOR_POLL_MS: Millis = 2000;
@@ -42,13 +42,13 @@ export class Recovery {
   readonly #deployment: Deployment;
   readonly #onEnd: (result: RecoveryResult) => void;
   readonly #healedAt: Millis;
-  readonly #stopAt: Millis;
+  readonly #stopSupersededAt: Millis;
   #splitSince: Millis = Infinity;
-  #operatorAt: Millis;
+  #interveneAt: Millis;
   #hasOperatorActed = false;
   #convergedAt: Millis | null = null;
-  /** The processes that have sent their last message, or have been asked to leave. */
-  readonly #finished = new Set<SimulatedMember>();
+  /** The processes that have sent their final message, or have been asked to leave. */
+  readonly #finishedProcesses = new Set<SimulatedMember>();
 
   constructor(
     world: MemberWorld<SimulatedMember>,
@@ -60,8 +60,8 @@ export class Recovery {
     this.#deployment = deployment;
     this.#onEnd = onEnd;
     this.#healedAt = nowMs;
-    this.#stopAt = nowMs + processRandom.between(0, STOP_WITHIN_MS);
-    this.#operatorAt = nowMs + options.recoveryMs;
+    this.#stopSupersededAt = nowMs + processRandom.between(0, MAX_STOP_DELAY_MS);
+    this.#interveneAt = nowMs + options.recoveryMs;
     this.#inspect();
   }
 
@@ -73,31 +73,34 @@ export class Recovery {
   /** Postpones the operator's intervention, because a process has installed a view or exited. */
   recordProgress(): void {
     const { time: { nowMs }, options: { recoveryMs } } = this.#world;
-    this.#operatorAt = nowMs + recoveryMs;
+    this.#interveneAt = nowMs + recoveryMs;
   }
 
   #inspect(): void {
     const { time, options: { livenessMs } } = this.#world;
     const { nowMs } = time;
-    const reachable = this.#reachable();
+    const reachable = this.#findReachable();
     this.#world.record({ event: "inspected", reachable: reachable.map(({ number }) => number) });
     this.#splitSince = isSplit(reachable) ? Math.min(this.#splitSince, nowMs) : Infinity;
-    const isDetectionDue = this.#splitSince <= nowMs &&
+    const isAwaitingSplitDetection = this.#splitSince <= nowMs &&
       nowMs - this.#splitSince < SPLIT_DETECTED_WITHIN_MS;
-    if (!isDetectionDue) this.#intervene(reachable);
-    const unsettled = this.#advance();
+    if (!isAwaitingSplitDetection) this.#intervene(reachable);
+    const unsettled = this.#checkCompletion();
     if (unsettled !== null && nowMs - this.#healedAt < livenessMs) {
-      return time.after(INSPECT_EVERY_MS, () => this.#inspect());
+      return time.after(INSPECTION_INTERVAL_MS, () => this.#inspect());
     }
-    const isTimed = this.#convergedAt !== null && !this.#hasOperatorActed;
-    this.#onEnd({ unsettled, recoveredMs: isTimed ? this.#convergedAt! - this.#healedAt : null });
+    const hasSelfRecovered = this.#convergedAt !== null && !this.#hasOperatorActed;
+    this.#onEnd({
+      unsettled,
+      recoveredMs: hasSelfRecovered ? this.#convergedAt! - this.#healedAt : null,
+    });
   }
 
   /**
    * Returns the running processes whose addresses the others have, from the manager or from their
    * files.
    */
-  #reachable(): SimulatedMember[] {
+  #findReachable(): SimulatedMember[] {
     const { running, current } = this.#deployment;
     const isListed = (process: SimulatedMember) =>
       current.includes(process) ||
@@ -112,16 +115,16 @@ export class Recovery {
     const world = this.#world;
     const { superseded, running } = this.#deployment;
     const { nowMs } = world.time;
-    for (const process of nowMs >= this.#stopAt ? superseded : []) {
-      if (this.#finished.has(process)) continue;
-      this.#finished.add(process);
+    for (const process of nowMs >= this.#stopSupersededAt ? superseded : []) {
+      if (this.#finishedProcesses.has(process)) continue;
+      this.#finishedProcesses.add(process);
       process.leave();
-      world.time.after(GRACE_MS, () => process.exit("crashed", "the scheduler kills it"));
+      world.time.after(KILL_GRACE_MS, () => process.exit("crashed", "the scheduler kills it"));
     }
-    if (superseded.length > 0 || nowMs < this.#operatorAt || haveConverged(running)) return;
+    if (superseded.length > 0 || nowMs < this.#interveneAt || haveConverged(running)) return;
     world.record({ event: "operator-needed", reachable: reachable.map(({ number }) => number) });
     this.#hasOperatorActed = true;
-    this.#operatorAt = nowMs + OPERATOR_POLL_MS;
+    this.#interveneAt = nowMs + OPERATOR_POLL_MS;
     for (const process of running) if (process.isRunning) removeAwaited(world, process, "healed");
   }
 
@@ -129,25 +132,27 @@ export class Recovery {
    * Makes each member send a last message once the group has converged. Returns the reason why the
    * run can't end yet, or null.
    */
-  #advance(): string | null {
+  #checkCompletion(): string | null {
     const { running, isSettled } = this.#deployment;
-    if (!isSettled || !haveConverged(running)) return running.map(describe).join("; ");
+    if (!isSettled || !haveConverged(running)) return running.map(describeProcess).join("; ");
     this.#convergedAt ??= this.#world.time.nowMs;
     for (const process of running) {
-      if (!this.#finished.has(process)) process.program.send();
-      this.#finished.add(process);
+      if (!this.#finishedProcesses.has(process)) process.program.send();
+      this.#finishedProcesses.add(process);
     }
-    const longest = Math.max(...running.map(({ program }) => program.sequence.length));
-    const behind = running.find(({ program: { sequence, undelivered } }) =>
-      undelivered.size > 0 || sequence.length < longest
+    const longestSequence = Math.max(...running.map(({ program }) => program.sequence.length));
+    const laggingProcess = running.find(({ program: { sequence, undelivered } }) =>
+      undelivered.size > 0 || sequence.length < longestSequence
     );
-    return behind === undefined
+    return laggingProcess === undefined
       ? null
-      : `${behind.name}#${behind.number} is still missing messages`;
+      : `${laggingProcess.name}#${laggingProcess.number} is still missing messages`;
   }
 }
 
-/** Returns whether all processes are in one view that has no other members, and none is cut off. */
+/**
+ * Returns whether all processes are in one view that has no other members, and all have a quorum.
+ */
 function haveConverged(processes: readonly SimulatedMember[]): boolean {
   const first = processes[0]?.group?.view;
   return first?.members.length === processes.length &&
@@ -159,14 +164,19 @@ function haveConverged(processes: readonly SimulatedMember[]): boolean {
 
 function isSplit(processes: readonly SimulatedMember[]): boolean {
   const sequences = processes.map(({ program }) => program.sequence);
-  const longest = sequences.reduce((best, each) => each.length > best.length ? each : best, []);
-  return sequences.some((sequence) => sequence.some((message, i) => message !== longest[i]));
+  const longestSequence = sequences.reduce(
+    (best, sequence) => sequence.length > best.length ? sequence : best,
+    [],
+  );
+  return sequences.some((sequence) =>
+    sequence.some((message, i) => message !== longestSequence[i])
+  );
 }
 
-function describe({ name, number, group, now }: SimulatedMember): string {
+function describeProcess({ name, number, group, now }: SimulatedMember): string {
   if (group === null) return `${name}#${number} hasn't heard from the manager`;
   const { state, view, waitingFor, reason } = group.status(now);
-  const where = view === null ? "" : ` in view ${view.number} of ${view.members.length}`;
-  const waiting = waitingFor.length === 0 ? "" : `, waiting for ${waitingFor} (${reason})`;
-  return `${name}#${number}: ${state}${where}${waiting}`;
+  const viewText = view === null ? "" : ` in view ${view.number} of ${view.members.length}`;
+  const waitText = waitingFor.length === 0 ? "" : `, waiting for ${waitingFor} (${reason})`;
+  return `${name}#${number}: ${state}${viewText}${waitText}`;
 }

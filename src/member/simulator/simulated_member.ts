@@ -25,29 +25,29 @@ import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts"
 import { SimulatedProgram } from "./simulated_program.ts";
 import { SimulatedRegistration } from "./simulated_registration.ts";
 
-/** The label of the random streams that the protocols draw from, one for each process. */
+/** The ID of the PRNG streams that the protocols draw from, one stream per process. */
 const PROTOCOL_STREAM = 5;
 
 /** A graceful leave times out after this long, as in `NamedGroupHost`. */
-const LEAVE_WITHIN_MS: Millis = 60_000;
+const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
 /** A paused process's socket holds this many datagrams. */
-const BUFFERED_DATAGRAMS = 100;
+const MAX_BUFFERED_DATAGRAMS = 100;
 
-/** More turns than this at one instant indicate an endless loop. */
-const MAX_TURNS_PER_INSTANT = 1000;
+/** More ticks than this at one instant indicate an endless loop. */
+const MAX_TICKS_PER_INSTANT = 1000;
 
 /** A process that sends this many view messages within a second is flooding the network. */
-const FLOOD_MESSAGES = 3000;
+const FLOOD_THRESHOLD_PER_SECOND = 3000;
 
 /**
  * Every Nth view message is encoded. The others skip the codec, which would take a quarter of a
  * run's time. N is prime so that every message type gets encoded.
  */
-const ENCODED_EVERY = 13;
+const ENCODE_INTERVAL = 13;
 
 /** The hash of the group's settings, which is the same for all members. */
-const TERMS = 0x7e57;
+const SETTINGS_HASH = 0x7e57;
 
 /** The parameters with which a process is started. */
 export interface LaunchOptions {
@@ -63,9 +63,9 @@ export interface LaunchOptions {
 
 export class SimulatedMember implements MemberProcess {
   readonly #world: MemberWorld<SimulatedMember>;
-  readonly #launch: LaunchOptions;
+  readonly #launchOptions: LaunchOptions;
   readonly #socket: Socket;
-  readonly #names: NameCache;
+  readonly #dnsCache: NameCache;
   readonly #routes: MemberRoutes;
   readonly #codec: DatagramCodec;
   readonly #registration: SimulatedRegistration | null;
@@ -76,12 +76,12 @@ export class SimulatedMember implements MemberProcess {
   #listedAt: Millis;
   #timerAt: Millis = Infinity;
   /** The actions that wait for the end of a pause; null if the process isn't paused. */
-  #deferred: (() => void)[] | null = null;
+  #deferredActions: (() => void)[] | null = null;
   #failure: string | null = null;
   #isViewAnnounced = false;
-  #viewMessages = 0;
-  /** When `#viewMessages` was last a multiple of `FLOOD_MESSAGES`. */
-  #countedSince: Millis = 0;
+  #viewMessageCount = 0;
+  /** When `#viewMessageCount` was last a multiple of `FLOOD_THRESHOLD_PER_SECOND`. */
+  #floodWindowStart: Millis = 0;
 
   readonly number: ProcessNumber;
   /** Its ID in views. */
@@ -101,11 +101,11 @@ export class SimulatedMember implements MemberProcess {
   constructor(world: MemberWorld<SimulatedMember>, launch: LaunchOptions) {
     const { contact, machine, file } = launch;
     this.#world = world;
-    this.#launch = launch;
+    this.#launchOptions = launch;
     this.#startedAt = this.#listedAt = world.time.nowMs;
     this.#socket = { machine, port: contact.port };
     this.#routes = new MemberRoutes(file ?? []);
-    this.#names = new NameCache(world.network);
+    this.#dnsCache = new NameCache(world.network);
     this.#codec = new world.Codec({
       order: world.options.order,
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), bytes),
@@ -126,20 +126,20 @@ export class SimulatedMember implements MemberProcess {
   }
 
   get contact(): Contact {
-    return this.#launch.contact;
+    return this.#launchOptions.contact;
   }
 
   get name(): string {
-    return this.#launch.contact.name;
+    return this.#launchOptions.contact.name;
   }
 
   get machine(): Machine {
-    return this.#launch.machine;
+    return this.#launchOptions.machine;
   }
 
   /** The members file that it was started with; null with a manager. */
   get file(): readonly Contact[] | null {
-    return this.#launch.file;
+    return this.#launchOptions.file;
   }
 
   get isRunning(): boolean {
@@ -147,7 +147,7 @@ export class SimulatedMember implements MemberProcess {
   }
 
   get isPaused(): boolean {
-    return this.#deferred !== null;
+    return this.#deferredActions !== null;
   }
 
   /** Whether the process's address still routes to it. */
@@ -184,7 +184,7 @@ export class SimulatedMember implements MemberProcess {
     if (group === null || !this.isRunning) return;
     try {
       action(group);
-      this.#endTurn(group);
+      this.#runTimers(group);
     } catch (error) {
       this.#world.defect(`${this.name}#${this.number} threw ${error}`);
     }
@@ -199,7 +199,7 @@ export class SimulatedMember implements MemberProcess {
       for (const contact of dead) group.confirmDead(contact);
       group.setContacts(contacts, isComplete);
     });
-    // As in `DeathNotices`: a running group needs no proof.
+    // A running group needs no proof of death, as in the real host.
     if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
     this.requestContacts((other) =>
       other.act((group) => {
@@ -218,8 +218,8 @@ export class SimulatedMember implements MemberProcess {
       const machine = network.lookUp(host);
       if (name === this.name || machine === undefined) continue;
       if (!network.canConnect(this.machine, machine)) continue;
-      const other = processes.findLast((each) =>
-        each.machine === machine && each.contact.port === port
+      const other = processes.findLast((process) =>
+        process.machine === machine && process.contact.port === port
       );
       other?.after(1.5 * network.roundTripMs, () => handle(other));
     }
@@ -234,18 +234,18 @@ export class SimulatedMember implements MemberProcess {
       if (this.#group === null) return this.exit("left");
       this.act((group) => group.leave());
       if (this.#group.isHandingOver) this.#world.counts.leftMidTransfer++;
-      this.after(LEAVE_WITHIN_MS, () => this.exit("leave-failed", "it took too long"));
+      this.after(LEAVE_TIMEOUT_MS, () => this.exit("leave-failed", "it took too long"));
     });
   }
 
   /** Stops the process, as SIGSTOP does. */
   pause(): void {
-    this.#deferred ??= [];
+    this.#deferredActions ??= [];
   }
 
   resume(): void {
-    const deferred = this.#deferred ?? [];
-    this.#deferred = null;
+    const deferred = this.#deferredActions ?? [];
+    this.#deferredActions = null;
     for (const action of deferred) this.#run(action);
   }
 
@@ -263,7 +263,7 @@ export class SimulatedMember implements MemberProcess {
     world.record({ event: "ended", process: this.number, how, reason });
     if (how !== "crashed") this.#registration?.close();
     if (!isSilent) closeConnections(world, this, world.processes);
-    this.#launch.onExit(this);
+    this.#launchOptions.onExit(this);
   }
 
   /** Handles an event that the protocol reports to the program. */
@@ -296,21 +296,21 @@ export class SimulatedMember implements MemberProcess {
   }
 
   /**
-   * Records the view that was announced last. A joiner is notified of its first view just before
-   * the protocol's getter returns it.
+   * Records the latest announced view. A joiner's first view is announced just before the
+   * protocol's `view` getter returns it, so this may have to be called again.
    */
   recordView(): void {
     const { view } = this.#group!;
     if (!this.#isViewAnnounced || view === null) return;
     this.#isViewAnnounced = false;
-    const numberOf = ({ id }: Member) => id % 2 ** 16 - 1;
-    const members = view.members.map(numberOf);
+    const toProcessNumber = ({ id }: Member) => id % 2 ** 16 - 1;
+    const members = view.members.map(toProcessNumber);
     const joiners = view.joiners.map((position) => members[position]!);
     const { group, number } = view;
     this.lastView = view;
     this.#world.record({ event: "view", process: this.number, group, number, members, joiners });
     this.#registration?.report();
-    this.#launch.onView(this, view);
+    this.#launchOptions.onView(this, view);
   }
 
   #makeGroup(): ProgramGroup {
@@ -321,7 +321,7 @@ export class SimulatedMember implements MemberProcess {
       close: (run) => codec.close(run),
       sendViewMessage: (to, message) => {
         this.#countViewMessage();
-        if (this.#viewMessages % ENCODED_EVERY === 0) codec.sendViewMessage(to, message);
+        if (this.#viewMessageCount % ENCODE_INTERVAL === 0) codec.sendViewMessage(to, message);
         else this.#send(this.#routes.addressOf(to), message);
         const copy = this.#routes.extraCopy(message, to, this.#group!.view);
         if (copy !== null) this.#send(copy.address, copy.message);
@@ -332,7 +332,7 @@ export class SimulatedMember implements MemberProcess {
         self: { ...this.contact, id: this.id, incarnation: 0 },
         kind: this.file === null ? "open" : "static",
         list: hashNames(this.file ?? []),
-        terms: TERMS,
+        terms: SETTINGS_HASH,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
         failureTimeoutMs: options.failureTimeoutMs,
@@ -349,36 +349,36 @@ export class SimulatedMember implements MemberProcess {
   }
 
   #countViewMessage(): void {
-    if (++this.#viewMessages % FLOOD_MESSAGES !== 0) return;
-    if (this.now - this.#countedSince < 1000) {
+    if (++this.#viewMessageCount % FLOOD_THRESHOLD_PER_SECOND !== 0) return;
+    if (this.now - this.#floodWindowStart < 1000) {
       this.#world.defect(
-        `${this.name}#${this.number} sent ${FLOOD_MESSAGES} messages about views within a second`,
+        `${this.name}#${this.number} sent ${FLOOD_THRESHOLD_PER_SECOND} messages about views within a second`,
       );
     }
-    this.#countedSince = this.now;
+    this.#floodWindowStart = this.now;
   }
 
   #run(action: () => void): void {
     if (!this.isRunning) return;
-    if (this.#deferred === null) action();
-    else this.#deferred.push(action);
+    if (this.#deferredActions === null) action();
+    else this.#deferredActions.push(action);
   }
 
   #send({ host, port }: Address, datagram: Datagram): void {
     const { network } = this.#world;
     const machine = host.endsWith(DOMAIN)
-      ? this.#names.resolve(host, port, this.now)
+      ? this.#dnsCache.resolve(host, port, this.now)
       : network.lookUp(host);
     if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
   }
 
   #receive(datagram: Datagram, from: Socket): void {
-    if (this.#deferred !== null) {
-      if (this.#deferred.length >= BUFFERED_DATAGRAMS) this.#world.counts.overflowed++;
-      else this.#deferred.push(() => this.#receive(datagram, from));
+    if (this.#deferredActions !== null) {
+      if (this.#deferredActions.length >= MAX_BUFFERED_DATAGRAMS) this.#world.counts.overflowed++;
+      else this.#deferredActions.push(() => this.#receive(datagram, from));
       return;
     }
-    this.#names.recordArrival(from, this.now);
+    this.#dnsCache.recordArrival(from, this.now);
     this.act((group) => {
       const receive = (message: ViewMessage, now: Millis) => {
         this.#routes.recordSource(message, { host: from.machine.ip, port: from.port }, group.view);
@@ -390,11 +390,11 @@ export class SimulatedMember implements MemberProcess {
     });
   }
 
-  #endTurn(group: ProgramGroup): void {
+  #runTimers(group: ProgramGroup): void {
     const { now } = this;
     let deadline = -Infinity;
-    for (let turns = 0; deadline <= now && this.#failure === null && !group.left; turns++) {
-      if (turns === MAX_TURNS_PER_INSTANT) throw new Error("its deadline never passes");
+    for (let ticks = 0; deadline <= now && this.#failure === null && !group.left; ticks++) {
+      if (ticks === MAX_TICKS_PER_INSTANT) throw new Error("its deadline never passes");
       group.tick(now);
       this.recordView();
       deadline = group.deadline;

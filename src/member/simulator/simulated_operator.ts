@@ -14,12 +14,12 @@ const REPLACE_POLL_MS: Millis = 250;
 /**
  * Which of the awaited names the operator removes.
  *
- * - `careful`: the names whose running processes, if any, are reachable and have no state yet.
- * - `careless`: all names, which is wrong if a member is only cut off.
+ * - `safe`: the names whose running processes, if any, are reachable and have no state yet.
+ * - `unsafe`: all names, which is wrong if a member is only partitioned.
  * - `healed`: the names whose running processes can reach all others, so that members can
  *   distinguish them from dead ones.
  */
-export type RemovalPolicy = "careful" | "careless" | "healed";
+export type RemovalPolicy = "safe" | "unsafe" | "healed";
 
 /** Returns the names that a process waits for, if a removal could unblock it. */
 export function awaitedNames(process: SimulatedMember): readonly string[] {
@@ -30,30 +30,34 @@ export function awaitedNames(process: SimulatedMember): readonly string[] {
 }
 
 /**
- * Removes the members that `stuck` waits for, at every process that can be reached from its machine.
- * Returns whether any of them accepted a removal.
+ * Removes the members that `stuckProcess` waits for, at every process that can be reached from its
+ * machine. Returns whether any process accepted a removal.
  */
 export function removeAwaited(
   world: MemberWorld<SimulatedMember>,
-  stuck: SimulatedMember,
+  stuckProcess: SimulatedMember,
   policy: RemovalPolicy,
 ): boolean {
   const { processes, network, manager, time } = world;
   const running = processes.filter(({ isRunning }) => isRunning);
-  const connected = running.filter(({ machine }) => network.canConnect(stuck.machine, machine));
-  const reached = connected.filter(({ isPaused }) => !isPaused);
+  const connected = running.filter(({ machine }) =>
+    network.canConnect(stuckProcess.machine, machine)
+  );
+  const responsive = connected.filter(({ isPaused }) => !isPaused);
   let isAccepted = false;
-  for (const name of awaitedNames(stuck)) {
-    const alive = running.filter((process) =>
+  for (const name of awaitedNames(stuckProcess)) {
+    const liveProcesses = running.filter((process) =>
       process.name === name && (process.lastView !== null || !connected.includes(process))
     );
-    const isWrong = alive.some((holder) =>
+    const isWrong = liveProcesses.some((holder) =>
       policy !== "healed" ||
-      running.some((other) => holder.hasStaleAddressOf(other) || other.hasStaleAddressOf(holder))
+      running.some((otherProcess) =>
+        holder.hasStaleAddressOf(otherProcess) || otherProcess.hasStaleAddressOf(holder)
+      )
     );
-    if (isWrong && policy !== "careless") continue;
-    if (isRefused(name, connected)) continue;
-    for (const process of reached) {
+    if (isWrong && policy !== "unsafe") continue;
+    if (isRemovalRefused(name, connected)) continue;
+    for (const process of responsive) {
       process.act((group) => {
         if (group.remove(name, process.now) !== "removed") return;
         isAccepted = true;
@@ -61,42 +65,44 @@ export function removeAwaited(
       });
     }
     const request = { by: "operator", name: listedName(name) } as const;
-    if (manager?.reach(stuck.machine)?.forget(request, time.nowMs) !== "forgotten") continue;
+    if (manager?.reach(stuckProcess.machine)?.forget(request, time.nowMs) !== "forgotten") continue;
     isAccepted = true;
-    world.record({ event: "removed", process: stuck.number, name, isWrong });
+    world.record({ event: "removed", process: stuckProcess.number, name, isWrong });
   }
   return isAccepted;
 }
 
 /**
  * Returns whether `member remove` refuses, as `GroupSurvey` does: a process of that name answers,
- * and it isn't just the successor of a suspected one.
+ * and isn't just the replacement of a suspected process.
  */
-function isRefused(name: string, connected: readonly SimulatedMember[]): boolean {
-  const reached = connected.filter(({ isPaused }) => !isPaused);
+function isRemovalRefused(name: string, connected: readonly SimulatedMember[]): boolean {
+  const responsive = connected.filter(({ isPaused }) => !isPaused);
   // A paused process's kernel still accepts the connection.
-  if (connected.some((each) => each.name === name && each.isPaused && each.isAddressable)) {
+  if (
+    connected.some((process) => process.name === name && process.isPaused && process.isAddressable)
+  ) {
     return true;
   }
-  const answers = reached.flatMap(({ name, id, group, now, isAddressable }) =>
+  const replies = responsive.flatMap(({ name, id, group, now, isAddressable }) =>
     group === null || !isAddressable ? [] : [{ name, id, status: group.status(now) }]
   );
-  const members = answers.flatMap(({ status }) => status.view?.members ?? []);
+  const members = replies.flatMap(({ status }) => status.view?.members ?? []);
   const hasPredecessor =
-    members.some((member) => member.name === name && answers.every(({ id }) => id !== member.id)) ||
-    answers.some(({ status }) =>
+    members.some((member) => member.name === name && replies.every(({ id }) => id !== member.id)) ||
+    replies.some(({ status }) =>
       status.reason === "outdated" && status.waitingFor.includes(name)
     ) ||
-    reached.some((process) =>
+    responsive.some((process) =>
       process.contacts.some((contact) =>
         contact.name === name && contact.id !== undefined &&
-        answers.every(({ id }) => id !== contact.id)
+        replies.every(({ id }) => id !== contact.id)
       )
     );
-  return answers.some(({ name: other, id, status: { state, reason, waitingFor } }) => {
-    if (waitingFor.includes(other)) return false;
+  return replies.some(({ name: otherProcess, id, status: { state, reason, waitingFor } }) => {
+    if (waitingFor.includes(otherProcess)) return false;
     const isJoiner = state === "joining" && members.every((member) => member.id !== id);
-    return other === name && !(isJoiner && (hasPredecessor || reason === "name-conflict"));
+    return otherProcess === name && !(isJoiner && (hasPredecessor || reason === "name-conflict"));
   });
 }
 
@@ -109,15 +115,15 @@ export function replacePredecessor(
   process: SimulatedMember,
 ): void {
   const { name } = process;
-  const recordRemoval = (at: SimulatedMember) => {
-    const isWrong = world.processes.some((other) =>
-      other !== process && other.name === name && other.isRunning
+  const recordRemoval = (target: SimulatedMember) => {
+    const isWrong = world.processes.some((otherProcess) =>
+      otherProcess !== process && otherProcess.name === name && otherProcess.isRunning
     );
-    world.record({ event: "removed", process: at.number, name, isWrong });
+    world.record({ event: "removed", process: target.number, name, isWrong });
   };
-  const remove = (at: SimulatedMember) =>
-    at.act((group) => {
-      if (group.remove(name, at.now) === "removed") recordRemoval(at);
+  const remove = (target: SimulatedMember) =>
+    target.act((group) => {
+      if (group.remove(name, target.now) === "removed") recordRemoval(target);
     });
   process.after(REPLACE_POLL_MS, () => {
     replacePredecessor(world, process);

@@ -11,7 +11,7 @@ import type { MemberProcess, MemberWorld } from "./member_world.ts";
 const MAX_UNDELIVERED = 3;
 
 /** The longest time that a program takes for a snapshot. */
-const SNAPSHOT_MAX_MS: Millis = 200;
+const MAX_SNAPSHOT_DELAY_MS: Millis = 200;
 
 export class SimulatedProgram implements Program {
   readonly #world: MemberWorld;
@@ -47,7 +47,7 @@ export class SimulatedProgram implements Program {
     });
   }
 
-  deliver(_sender: string, _own: number, _isText: boolean, content: Uint8Array): void {
+  deliver(_sender: string, _programSeq: number, _isText: boolean, content: Uint8Array): void {
     this.#member.recordView();
     const message = decodeNumbers(content)[0]!;
     this.sequence.push(message);
@@ -66,7 +66,7 @@ export class SimulatedProgram implements Program {
   requestSnapshot(): void {
     const { options, counts, processRandom } = this.#world;
     const content = encodeNumbers(this.sequence, options.stateBytes);
-    this.#member.after(processRandom.between(0, SNAPSHOT_MAX_MS), () => {
+    this.#member.after(processRandom.between(0, MAX_SNAPSHOT_DELAY_MS), () => {
       counts.snapshots++;
       this.#member.act((group) => group.snapshot({ isJson: false, content }));
     });

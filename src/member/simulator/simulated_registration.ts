@@ -9,28 +9,28 @@ import type { Registrant, Registry } from "../../manager/protocol/registry.ts";
 import type { Contact } from "../../multicast/protocol/discovery/named_group_events.ts";
 import type { ManagerProcess, MemberProcess, MemberWorld } from "./member_world.ts";
 
-const GROUP = "group";
+const GROUP_NAME = "group";
 
 /**
  * How often the list is read while a process searches for others, and while it is the first member
  * of a view.
  */
-const SEEKING_READ_MS: Millis = 500;
-const FIRST_MEMBER_READ_MS: Millis = 2000;
+const DISCOVERY_POLL_MS: Millis = 500;
+const FIRST_MEMBER_POLL_MS: Millis = 2000;
 
 /** A proven death stays in each list as long as reads are at most this far apart. */
-const DEATHS_KEPT_MS: Millis = 5000;
+const DEATH_RETENTION_MS: Millis = 5000;
 
 /** The first and the longest delay after a failed request. */
-const RETRY_MS: Millis = 250;
+const INITIAL_RETRY_MS: Millis = 250;
 const MAX_RETRY_MS: Millis = 3000;
 
-/** Within this time, a restarted manager has heard from all members that can reach it. */
+/** Within this time, all members that can reach a restarted manager have registered again. */
 const LIST_COMPLETE_AFTER_MS: Millis = MAX_RETRY_MS + 500;
 
 /** Returns a member's name in the manager's list. */
 export function listedName(name: string): string {
-  return `${GROUP}/${name}`;
+  return `${GROUP_NAME}/${name}`;
 }
 
 export class SimulatedRegistration {
@@ -39,13 +39,13 @@ export class SimulatedRegistration {
   readonly #member: MemberProcess;
   readonly #registrant: Registrant;
   #lease: string | null = null;
-  #leases = 0;
+  #leaseCount = 0;
   /** Whether another process has registered under the same name. */
   #isReplaced = false;
-  #failures = 0;
+  #failureCount = 0;
   /** The proven deaths that each list includes. */
-  #dead: readonly Contact[] = [];
-  #readAt: Millis = -Infinity;
+  #deadContacts: readonly Contact[] = [];
+  #listReadAt: Millis = -Infinity;
 
   /** Starts registering. */
   constructor(world: MemberWorld, manager: ManagerProcess, member: MemberProcess) {
@@ -67,7 +67,7 @@ export class SimulatedRegistration {
   report(): void {
     this.#member.after(this.#world.network.roundTripMs, () => {
       const registry = this.#manager.reach(this.#member.machine);
-      if (registry !== null) this.#report(registry);
+      if (registry !== null) this.#reportView(registry);
     });
   }
 
@@ -86,9 +86,9 @@ export class SimulatedRegistration {
     const { options: { leaseMs }, network, processRandom } = this.#world;
     this.#member.after(delayMs + network.roundTripMs, () => {
       const registry = this.#manager.reach(this.#member.machine);
-      this.#failures = registry === null ? this.#failures + 1 : 0;
+      this.#failureCount = registry === null ? this.#failureCount + 1 : 0;
       if (registry !== null) this.#refresh(registry);
-      const retryMs = Math.min(RETRY_MS * 2 ** (this.#failures - 1), MAX_RETRY_MS);
+      const retryMs = Math.min(INITIAL_RETRY_MS * 2 ** (this.#failureCount - 1), MAX_RETRY_MS);
       this.#refreshAfter(registry === null ? retryMs * processRandom.between(0.5, 1) : leaseMs / 3);
     });
   }
@@ -100,7 +100,7 @@ export class SimulatedRegistration {
       this.#isReplaced = type === "replaced";
       if (type === "unknown") this.#register(registry);
     }
-    this.#report(registry);
+    this.#reportView(registry);
   }
 
   #open(registry: Registry<Registrant>): void {
@@ -114,22 +114,22 @@ export class SimulatedRegistration {
   /** Returns whether the process that is listed under this name answers. */
   #isNameTaken(registry: Registry<Registrant>): boolean {
     const { processes, network } = this.#world;
-    const listed = registry.members(this.#now)
+    const registration = registry.members(this.#now)
       .find(({ registrant }) => registrant.name === this.#registrant.name);
-    const other = processes.find(({ id }) => id === listed?.registrant.id);
+    const other = processes.find(({ id }) => id === registration?.registrant.id);
     if (other === undefined || isSameAddress(other.contact, this.#member.contact)) return false;
     return other.isRunning && !other.isPaused && other.isAddressable &&
       network.canConnect(this.#member.machine, other.machine);
   }
 
   #register(registry: Registry<Registrant>): void {
-    this.#lease = `${this.#member.number}.${++this.#leases}`;
+    this.#lease = `${this.#member.number}.${++this.#leaseCount}`;
     this.#isReplaced = false;
     registry.register(this.#registrant, this.#lease, this.#now);
     this.#world.record({ event: "registered", process: this.#member.number });
   }
 
-  #report(registry: Registry<Registrant>): void {
+  #reportView(registry: Registry<Registrant>): void {
     const view = this.#member.group?.view ?? null;
     if (view === null) return;
     const members = view.members.map(({ name, host, port, id }) => ({
@@ -147,42 +147,42 @@ export class SimulatedRegistration {
   #poll(delayMs: Millis): void {
     this.#member.after(delayMs + this.#world.network.roundTripMs, () => {
       const registry = this.#manager.reach(this.#member.machine);
-      if (registry !== null && this.#needsList) this.#read(registry);
-      this.#poll(SEEKING_READ_MS);
+      if (registry !== null && this.#needsList) this.#readList(registry);
+      this.#poll(DISCOVERY_POLL_MS);
     });
   }
 
   get #needsList(): boolean {
     const { group, id } = this.#member;
     if (group === null || group.isSeeking || this.#isReplaced) return true;
-    return group.members[0]!.id === id && this.#now - this.#readAt >= FIRST_MEMBER_READ_MS;
+    return group.members[0]!.id === id && this.#now - this.#listReadAt >= FIRST_MEMBER_POLL_MS;
   }
 
-  #read(registry: Registry<Registrant>): void {
+  #readList(registry: Registry<Registrant>): void {
     const now = this.#now;
-    if (now - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
-    this.#readAt = now;
+    if (now - this.#listReadAt > DEATH_RETENTION_MS) this.#deadContacts = [];
+    this.#listReadAt = now;
     const registered = registry.members(now).map(({ registrant }) => registrant);
     const isNameFree = registered.every(({ name }) => name !== this.#registrant.name);
     if (this.#isReplaced && isNameFree) this.#register(registry);
-    const entries = [...registered, ...registry.lostIn(GROUP, now)];
+    const entries = [...registered, ...registry.lostIn(GROUP_NAME, now)];
     const dead = entries.filter((entry) => this.#isProvenDead(entry));
     for (const { name, udp, id } of dead) registry.forget({ by: "proof", name, udp, id }, now);
     this.#world.counts.proofs += dead.length;
     const contacts = entries.filter((entry) => !dead.includes(entry))
       .map((entry) => this.#toContact(entry));
-    this.#dead = [
-      ...this.#dead,
+    this.#deadContacts = [
+      ...this.#deadContacts,
       ...dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id })),
     ];
     const isComplete = this.#manager.upMs >= LIST_COMPLETE_AFTER_MS;
-    const list = { contacts, dead: this.#dead, isComplete, listedAt: now };
+    const list = { contacts, dead: this.#deadContacts, isComplete, listedAt: now };
     this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.setContacts(list));
   }
 
   /**
-   * Returns whether the local kernel proves that this process has exited. After a power loss it
-   * can't.
+   * Returns whether the local kernel proves that this process has exited. After a power loss, the
+   * kernel has no record of the process.
    */
   #isProvenDead({ id }: RecordedProcess): boolean {
     const other = this.#world.processes.find((process) => process.id === id);
@@ -190,7 +190,7 @@ export class SimulatedRegistration {
   }
 
   #toContact({ name, udp, id, isSuperseded }: RecordedProcess): Contact {
-    const contact = { name: name.slice(GROUP.length + 1), host: udp.host, port: udp.port, id };
+    const contact = { name: name.slice(GROUP_NAME.length + 1), host: udp.host, port: udp.port, id };
     return isSuperseded && id !== this.#member.id ? { ...contact, isSuperseded } : contact;
   }
 }

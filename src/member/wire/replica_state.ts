@@ -1,5 +1,6 @@
 /** Encodes a replica's state: a length-prefixed msgpack header, then the snapshot, then the log. */
 
+import { sumBy } from "../../base/sum.ts";
 import { HEADER_BYTES, readFrameLength, writeFrameLength } from "../../codec/framing.ts";
 import { decodeValue, encodeValue } from "../../codec/msgpack.ts";
 import {
@@ -14,15 +15,15 @@ import {
 import type { StateCodec } from "../protocol/program_group.ts";
 import type { Mark, ReplicaState, Sender } from "../protocol/replica_log.ts";
 
-/** Far more than any group has had. */
-const SENDERS_MAX = 10_000_000;
+/** Far more senders than any real group has. */
+const MAX_SENDERS = 10_000_000;
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const id = integer(1, 2 ** 32 - 1);
 const digest = integer(-(2 ** 31), 2 ** 31 - 1);
 const name = text(1, 64);
 
-/** All fields except the snapshot's content and the log. */
+/** All fields except the snapshot's content and the log. The names are part of the wire format. */
 interface Header {
   readonly position: number;
   readonly digest: readonly number[];
@@ -35,15 +36,15 @@ interface Header {
 const header: Check<Header> = record<Header>({
   position: count,
   digest: array(digest, 2),
-  senders: array(record<Sender>({ id, name, seq: count, own: count }), SENDERS_MAX),
-  names: array(record({ id, name }), SENDERS_MAX),
+  senders: array(record<Sender>({ id, name, seq: count, own: count }), MAX_SENDERS),
+  names: array(record({ id, name }), MAX_SENDERS),
   snapshot: nullable(record({ isJson: boolean, bytes: count })),
   isKept: boolean,
 });
 
 export const stateCodec: StateCodec = {
   encode({ snapshot, from: { position, digest, senders }, log, names }) {
-    const encoded = encodeValue({
+    const encodedHeader = encodeValue({
       position,
       digest,
       senders,
@@ -51,15 +52,13 @@ export const stateCodec: StateCodec = {
       snapshot: snapshot && { isJson: snapshot.isJson, bytes: snapshot.content.length },
       isKept: log !== null,
     });
-    const parts = [encoded, snapshot?.content ?? EMPTY, log ?? EMPTY];
-    const bytes = new Uint8Array(
-      parts.reduce((length, part) => length + part.length, HEADER_BYTES),
-    );
-    writeFrameLength(bytes, encoded.length);
-    let at = HEADER_BYTES;
+    const parts = [encodedHeader, snapshot?.content ?? EMPTY, log ?? EMPTY];
+    const bytes = new Uint8Array(HEADER_BYTES + sumBy(parts, (part) => part.length));
+    writeFrameLength(bytes, encodedHeader.length);
+    let offset = HEADER_BYTES;
     for (const part of parts) {
-      bytes.set(part, at);
-      at += part.length;
+      bytes.set(part, offset);
+      offset += part.length;
     }
     return bytes;
   },

@@ -6,7 +6,7 @@
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import { type Frame, FrameFlag, FrameKind, SegmentKind } from "../protocol/frame.ts";
 
-/** The values of `--aim`. */
+/** The values of `--aim`, which are part of the command-line interface. */
 export const AIMS = [
   "hellos",
   "stops",
@@ -43,18 +43,18 @@ export type Aim = (typeof AIMS)[number];
 export const TARGETED_LOSS_RATE = 0.7;
 
 /**
- * Returns whether any of `aims` targets the frame. Unicast frames are replies, requests and
+ * Returns whether the frame matches any of `targets`. Unicast frames are replies, requests and
  * retransmissions.
  */
-export function isTarget(aims: readonly Aim[], frame: Frame, isUnicast: boolean): boolean {
-  return aims.some((aim) => matchesAim(aim, frame, isUnicast));
+export function isTarget(targets: readonly Aim[], frame: Frame, isUnicast: boolean): boolean {
+  return targets.some((target) => matchesTarget(target, frame, isUnicast));
 }
 
-function matchesAim(aim: Aim, { kind, flags, kinds }: Frame, isUnicast: boolean): boolean {
-  if (kind !== FrameKind.data) return aim === "hellos" && kind === FrameKind.hello;
+function matchesTarget(target: Aim, { kind, flags, kinds }: Frame, isUnicast: boolean): boolean {
+  if (kind !== FrameKind.data) return target === "hellos" && kind === FrameKind.hello;
   const isEmpty = kinds.length === 0;
   const isRequest = (flags & FrameFlag.replyRequested) !== 0;
-  switch (aim) {
+  switch (target) {
     case "stops":
       return kinds.includes(SegmentKind.stop);
     case "orders":

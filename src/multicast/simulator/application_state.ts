@@ -17,27 +17,32 @@ export function saveDeliveries(journal: Journal): Uint8Array {
 /** Appends the deliveries in `state` that the journal is missing. Returns their number. */
 export function restoreDeliveries(journal: Journal, state: Uint8Array): number {
   const { kind, sender, seq } = journal.columns();
-  const latest = new Map<number, number>();
-  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) latest.set(sender[i]!, seq[i]!);
-  const log = new Uint32Array(state.slice().buffer);
-  let added = 0;
-  for (let i = 0; i < log.length; i += 2) {
-    if (log[i + 1]! <= (latest.get(log[i]!) ?? 0)) continue;
-    journal.deliver(log[i]!, log[i + 1]!, NaN, NaN);
-    added++;
+  const latestSeqs = new Map<number, number>();
+  for (let i = 0; i < kind.length; i++) {
+    if (kind[i] === DELIVER) latestSeqs.set(sender[i]!, seq[i]!);
   }
-  return added;
+  const log = new Uint32Array(state.slice().buffer);
+  let addedCount = 0;
+  for (let i = 0; i < log.length; i += 2) {
+    if (log[i + 1]! <= (latestSeqs.get(log[i]!) ?? 0)) continue;
+    journal.deliver(log[i]!, log[i + 1]!, NaN, NaN);
+    addedCount++;
+  }
+  return addedCount;
 }
 
 /** Counts the delivered messages that `process` sent. */
 export function countDelivered(journal: Journal, process: ProcessId): number {
   const { kind, sender } = journal.columns();
   return kind.reduce(
-    (count, each, i) => each === DELIVER && sender[i] === process ? count + 1 : count,
+    (count, eventKind, i) => eventKind === DELIVER && sender[i] === process ? count + 1 : count,
     0,
   );
 }
 
 export function countMulticast(journal: Journal): number {
-  return journal.columns().kind.reduce((sum, each) => each === MULTICAST ? sum + 1 : sum, 0);
+  return journal.columns().kind.reduce(
+    (sum, eventKind) => eventKind === MULTICAST ? sum + 1 : sum,
+    0,
+  );
 }

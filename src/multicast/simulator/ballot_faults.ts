@@ -15,7 +15,7 @@ import type { FaultWorld } from "./order_fault_injector.ts";
 import type { SimulatedNode } from "./simulated_node.ts";
 
 /** The longest interruption or withholding of a message, in failure timeouts. */
-const MAX_FAULT_TIMEOUTS = 4;
+const MAX_FAULT_DURATION_IN_TIMEOUTS = 4;
 
 /** The share of interruptions that hit the coordinator; the rest hit a random process. */
 const COORDINATOR_SHARE = 0.7;
@@ -52,10 +52,10 @@ export class BallotFaults {
   readonly #random: Random;
   readonly #healsAt: Micros;
   /** The phases that processes have started. */
-  readonly #phases = new Set<string>();
-  /** Until when each message and its retransmissions are withheld; 0 if they aren't. */
+  readonly #startedPhases = new Set<string>();
+  /** The time until which each message and its retransmissions are withheld; 0 if they aren't. */
   readonly #withheldUntil = new Map<string, Micros>();
-  #stale: StaleMessage[] = [];
+  #staleMessages: StaleMessage[] = [];
 
   constructor(world: FaultWorld, random: Random) {
     this.#world = world;
@@ -73,35 +73,38 @@ export class BallotFaults {
     const { changes: { interruptRate, staleRate }, counts, calmTracker } = this.#world;
     const now = this.#world.time.now;
     if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
-    if (payload.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
+    if (payload.type === "decided") return true; // A decision has no ballot; the fault target `decisions` covers it.
     const { type, ballot } = payload;
     const phase = `${sender.number} ${view} ${type} ${ballot}`;
-    if (!this.#phases.has(phase)) {
-      this.#phases.add(phase);
-      this.#release(sender.slot, view, ballot);
+    if (!this.#startedPhases.has(phase)) {
+      this.#startedPhases.add(phase);
+      this.#releaseStaleMessages(sender.slot, view, ballot);
       const isRequest = type === "freeze" || type === "propose";
       if (isRequest && this.#random.chance(interruptRate)) this.#interrupt(sender, type);
     }
-    const until = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
+    const withheldUntil = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
       if (!this.#random.chance(staleRate)) return 0;
-      this.#stale.push({ from: sender.slot, to, view, ballot, bytes });
+      this.#staleMessages.push({ from: sender.slot, to, view, ballot, bytes });
       const share = type === "accept" ? WITHHELD_ACCEPTS_SHARE : WITHHELD_SHARE;
-      return this.#random.chance(share) ? this.#drawEnd() : 0;
+      return this.#random.chance(share) ? this.#drawEndTime() : 0;
     });
-    if (now >= until) return true;
+    if (now >= withheldUntil) return true;
     counts.lost++;
     calmTracker.recordFault(now);
     return false;
   }
 
   /** Delivers some of the stale messages to a process that has started a phase of `ballot`. */
-  #release(slot: number, view: number, ballot: number): void {
+  #releaseStaleMessages(slot: number, view: number, ballot: number): void {
     const { counts, time, traffic } = this.#world;
-    this.#stale = this.#stale.filter((stale) => {
-      const isEarlier = stale.view < view || (stale.view === view && stale.ballot < ballot);
-      if (stale.to !== slot || !isEarlier || !this.#random.chance(RELEASE_SHARE)) return true;
+    this.#staleMessages = this.#staleMessages.filter((staleMessage) => {
+      const isEarlier = staleMessage.view < view ||
+        (staleMessage.view === view && staleMessage.ballot < ballot);
+      if (staleMessage.to !== slot || !isEarlier || !this.#random.chance(RELEASE_SHARE)) {
+        return true;
+      }
       counts.stale++;
-      const { from, bytes } = stale;
+      const { from, bytes } = staleMessage;
       traffic.arriveAt(time.now + 1, { from, to: slot, sequence: 0, isDuplicate: false, bytes });
       return false;
     });
@@ -126,17 +129,20 @@ export class BallotFaults {
   #drawFault(process: number, alive: readonly number[], crashShare: number): Fault {
     const random = this.#random;
     const at = this.#world.time.now;
-    // The survivor of two might be blocked forever, and then no coordinators would compete.
+    // Don't crash one of the last two processes: the survivor might have no quorum, and then no
+    // coordinators would compete.
     if (alive.length > 2 && random.chance(crashShare)) {
       return { kind: "crash", process, at, end: Infinity };
     }
-    const end = this.#drawEnd();
+    const end = this.#drawEndTime();
     if (random.chance(PAUSE_SHARE)) return { kind: "pause", process, at, end };
-    const others = alive.filter((slot) => slot !== process);
-    const count = random.chance(0.5) ? others.length : random.below(others.length + 1);
-    const cutOff = chooseSome(others.length, count, random).map((i) => others[i]!);
-    const outgoing = cutOff.map((to) => ({ from: process, to }));
-    const incoming = cutOff.map((from) => ({ from, to: process }));
+    const otherSlots = alive.filter((slot) => slot !== process);
+    const count = random.chance(0.5) ? otherSlots.length : random.below(otherSlots.length + 1);
+    const unreachableSlots = chooseSome(otherSlots.length, count, random).map((i) =>
+      otherSlots[i]!
+    );
+    const outgoing = unreachableSlots.map((to) => ({ from: process, to }));
+    const incoming = unreachableSlots.map((from) => ({ from, to: process }));
     if (random.chance(0.5)) {
       return { kind: "partition", mode: "symmetric", links: [...outgoing, ...incoming], at, end };
     }
@@ -144,9 +150,10 @@ export class BallotFaults {
     return { kind: "partition", mode: "one-way", links, at, end };
   }
 
-  #drawEnd(): Micros {
-    const longestMs: Millis = MAX_FAULT_TIMEOUTS * this.#world.changes.patienceMs!;
-    const end = this.#world.time.now + 1 + Math.floor(this.#random.between(0, longestMs * 1000));
+  #drawEndTime(): Micros {
+    const maxDurationMs: Millis = MAX_FAULT_DURATION_IN_TIMEOUTS * this.#world.changes.patienceMs!;
+    const end = this.#world.time.now + 1 +
+      Math.floor(this.#random.between(0, maxDurationMs * 1000));
     return Math.min(this.#healsAt, end);
   }
 }

@@ -25,7 +25,7 @@ type AcceptedSegment = Parameters<GroupProcess["accept"]>;
 class RedeliveringGroup extends GroupProcess {
   readonly #redeliver: (sender: ProcessId, seq: number) => boolean;
   /** For each sender, maps the last segment of a message to the message's number. */
-  readonly #messages: Map<number, number>[];
+  readonly #messageByLastSegment: Map<number, number>[];
 
   constructor(options: GroupOptions, outbox: GroupOutbox, parts?: GroupParts) {
     const payloads = new Map<string, Uint8Array>();
@@ -43,13 +43,13 @@ class RedeliveringGroup extends GroupProcess {
       if (payload !== undefined) outbox.deliver(sender, seq, clock, payload);
       return payload !== undefined;
     };
-    this.#messages = Array.from({ length: options.size }, () => new Map());
+    this.#messageByLastSegment = Array.from({ length: options.size }, () => new Map());
   }
 
   override accept(...segment: AcceptedSegment): void {
     super.accept(...segment);
     const [sender, seq, , kind] = segment;
-    const messages = this.#messages[sender]!;
+    const messages = this.#messageByLastSegment[sender]!;
     if (kind === SegmentKind.last) messages.set(seq, messages.size + 1);
   }
 
@@ -58,7 +58,7 @@ class RedeliveringGroup extends GroupProcess {
    * arrived. Returns whether it was delivered.
    */
   protected deliverAgain(sender: ProcessId, segment: number): boolean {
-    const seq = this.#messages[sender]!.get(segment);
+    const seq = this.#messageByLastSegment[sender]!.get(segment);
     return seq !== undefined && this.#redeliver(sender, seq);
   }
 }
@@ -80,7 +80,7 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
   readonly #self: ProcessId;
   readonly #ordering: Ordering;
   /** The last segment of each process that the sequencer has numbered. */
-  readonly #numbered: Float64Array;
+  readonly #lastNumberedSeqs: Float64Array;
 
   constructor(options: GroupOptions, outbox: GroupOutbox) {
     const orderings: Ordering[] = [];
@@ -93,7 +93,7 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
     });
     this.#self = options.self;
     this.#ordering = orderings[0]!;
-    this.#numbered = new Float64Array(options.size);
+    this.#lastNumberedSeqs = new Float64Array(options.size);
   }
 
   override accept(...segment: AcceptedSegment): void {
@@ -103,12 +103,12 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
   }
 
   override receive(frame: Frame, now: Millis): boolean {
-    if (this.#self === SEQUENCER && frame.kind === FrameKind.data) this.#numberCopies(frame);
+    if (this.#self === SEQUENCER && frame.kind === FrameKind.data) this.#numberDuplicates(frame);
     return super.receive(frame, now);
   }
 
   /** At the sequencer: assigns another number to each duplicate. */
-  #numberCopies(frame: Frame): void {
+  #numberDuplicates(frame: Frame): void {
     for (let i = 0; i < frame.times.length; i++) {
       const seq = frame.firstSeq + i;
       // A duplicate of a message that has no number yet does no harm.
@@ -122,8 +122,8 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
     for (let i = 0; i < positionCount(payload); i++) {
       const p = processAt(payload, i);
       const seq = seqAt(payload, i);
-      if (seq <= this.#numbered[p]!) this.deliverAgain(p, seq);
-      this.#numbered[p] = Math.max(this.#numbered[p]!, seq);
+      if (seq <= this.#lastNumberedSeqs[p]!) this.deliverAgain(p, seq);
+      this.#lastNumberedSeqs[p] = Math.max(this.#lastNumberedSeqs[p]!, seq);
     }
   }
 }
@@ -131,29 +131,29 @@ export class DoubleNumberingGroup extends RedeliveringGroup {
 /** Exits once all stop markers have arrived, even if messages are still held back. */
 export class EarlyStopGroup extends GroupProcess {
   /** The number of members whose stop marker hasn't been seen. */
-  #active: number;
+  #unstoppedCount: number;
   #hasLeft = false;
 
   constructor(options: GroupOptions, outbox: GroupOutbox) {
     super(options, outbox);
-    this.#active = options.size;
+    this.#unstoppedCount = options.size;
   }
 
   override stop(now: Millis): void {
     super.stop(now);
-    this.#active--;
+    this.#unstoppedCount--;
   }
 
   override accept(...segment: AcceptedSegment): void {
     super.accept(...segment);
     const [, , , kind] = segment;
-    if (kind === SegmentKind.stop) this.#active--;
+    if (kind === SegmentKind.stop) this.#unstoppedCount--;
   }
 
   override tick(now: Millis): void {
     if (this.#hasLeft) return;
     super.tick(now);
-    this.#hasLeft = this.#active === 0;
+    this.#hasLeft = this.#unstoppedCount === 0;
   }
 
   override receive(frame: Frame, now: Millis): boolean {

@@ -11,21 +11,21 @@ import type { Ordering, OrderingContext } from "../protocol/ordering/ordering.ts
 
 /** Breaks ties between equal times by arrival order. */
 export class ArrivalOrderQueue extends HoldbackQueue {
-  readonly #size: number;
+  readonly #groupSize: number;
   /** For each sender, the arrival index of each held-back segment. */
   readonly #arrivals: number[][];
-  #arrived = 0;
+  #arrivalCount = 0;
 
   constructor(size: number, limit: number) {
     super(size, limit);
-    this.#size = size;
+    this.#groupSize = size;
     this.#arrivals = Array.from({ length: size }, () => []);
   }
 
   override push(...segment: Parameters<HoldbackQueue["push"]>): void {
     super.push(...segment);
     const [sender] = segment;
-    this.#arrivals[sender]!.push(++this.#arrived);
+    this.#arrivals[sender]!.push(++this.#arrivalCount);
   }
 
   override pop(sender: ProcessId): void {
@@ -36,7 +36,7 @@ export class ArrivalOrderQueue extends HoldbackQueue {
   override head(): ProcessId {
     let head = super.head();
     if (head === -1) return head;
-    for (let p = 0; p < this.#size; p++) {
+    for (let p = 0; p < this.#groupSize; p++) {
       const isTie = this.headTime(p) === this.headTime(head);
       if (isTie && this.#arrivals[p]![0]! < this.#arrivals[head]![0]!) head = p;
     }
@@ -91,30 +91,30 @@ export class NoDependencyOrdering extends CausalOrdering {
 /** Returns a context that sends only the first segment of a vector clock that needs several. */
 export function withTruncatedClocks(context: OrderingContext): OrderingContext {
   const { transport } = context;
-  let last = 0;
+  let lastSeq = 0;
   let lastKind = -1;
   const multicast = (time: number, kind: number, payload: Uint8Array) => {
-    if (kind === SegmentKind.order && lastKind === kind) return last;
-    last = transport.multicast(time, kind, payload);
+    if (kind === SegmentKind.order && lastKind === kind) return lastSeq;
+    lastSeq = transport.multicast(time, kind, payload);
     lastKind = kind;
-    return last;
+    return lastSeq;
   };
   return { ...context, transport: withOverrides(transport, { multicast }) };
 }
 
-interface Entry {
+interface LogEntry {
   readonly time: number;
   readonly sender: ProcessId;
   readonly kind: number;
   readonly payload: Uint8Array;
 }
 
-/** Delivers in arrival order. */
+/** Delivers in arrival order, and sorts only the final log. */
 export class SortAtEndOrdering implements Ordering {
   readonly #context: OrderingContext;
   readonly #clock = new LamportClock();
-  readonly #log: Entry[] = [];
-  #delivered = 0;
+  readonly #log: LogEntry[] = [];
+  #deliveredCount = 0;
 
   readonly isUniform = true;
   readonly writable = true;
@@ -129,7 +129,7 @@ export class SortAtEndOrdering implements Ordering {
   }
 
   /** The final log, sorted by ⟨time, process⟩. */
-  get sortedLog(): Entry[] {
+  get sortedLog(): LogEntry[] {
     return this.#log.toSorted((a, b) => a.time - b.time || a.sender - b.sender);
   }
 
@@ -150,8 +150,8 @@ export class SortAtEndOrdering implements Ordering {
   }
 
   advance(): void {
-    for (; this.#delivered < this.#log.length; this.#delivered++) {
-      const { sender, kind, payload } = this.#log[this.#delivered]!;
+    for (; this.#deliveredCount < this.#log.length; this.#deliveredCount++) {
+      const { sender, kind, payload } = this.#log[this.#deliveredCount]!;
       this.#context.sink.deliverSegment(sender, kind, payload);
     }
   }

@@ -49,31 +49,31 @@ export class NoFlushGroup extends GroupProcess {
 
 /** Delivers the other members' flushed messages a second time. */
 export class DoubleFlushGroup extends GroupProcess {
-  readonly #conclude: (conclude: () => void) => void;
+  readonly #flushTwice: (flush: () => void) => void;
 
   constructor(options: GroupOptions, outbox: GroupOutbox) {
-    const late: Parameters<GroupOutbox["deliver"]>[] = [];
-    let isConcluding = false;
+    const flushedDeliveries: Parameters<GroupOutbox["deliver"]>[] = [];
+    let isFlushing = false;
     super(
       options,
       withOverrides(outbox, {
         deliver: (sender, seq, time, payload) => {
-          if (isConcluding && sender !== options.self) {
-            late.push([sender, seq, time, payload.slice()]);
+          if (isFlushing && sender !== options.self) {
+            flushedDeliveries.push([sender, seq, time, payload.slice()]);
           }
           outbox.deliver(sender, seq, time, payload);
         },
       }),
     );
-    this.#conclude = (conclude) => {
-      isConcluding = true;
-      conclude();
-      for (const delivery of late) outbox.deliver(...delivery);
+    this.#flushTwice = (flush) => {
+      isFlushing = true;
+      flush();
+      for (const delivery of flushedDeliveries) outbox.deliver(...delivery);
     };
   }
 
-  override flush(...end: FlushArgs): void {
-    this.#conclude(() => super.flush(...end));
+  override flush(...args: FlushArgs): void {
+    this.#flushTwice(() => super.flush(...args));
   }
 }
 
@@ -81,80 +81,87 @@ const EMPTY = new Uint8Array(0);
 
 /** At the end of a view, delivers the fragments that it has as if they were the whole message. */
 export class PartialMessageGroup extends GroupProcess {
-  readonly #open = new Set<ProcessId>();
+  readonly #incompleteSenders = new Set<ProcessId>();
 
   override deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array): void {
-    if (kind === SegmentKind.more) this.#open.add(sender);
-    else this.#open.delete(sender);
+    if (kind === SegmentKind.more) this.#incompleteSenders.add(sender);
+    else this.#incompleteSenders.delete(sender);
     super.deliverSegment(sender, kind, payload);
   }
 
-  override flush(...end: FlushArgs): void {
-    super.flush(...end);
-    for (const sender of this.#open) super.deliverSegment(sender, SegmentKind.last, EMPTY);
+  override flush(...args: FlushArgs): void {
+    super.flush(...args);
+    for (const sender of this.#incompleteSenders) {
+      super.deliverSegment(sender, SegmentKind.last, EMPTY);
+    }
   }
 }
 
 /** Returns a factory for processes that never resend a payload in a later view. */
 export function makeNoResendFactory(): typeof VIEW_PARTS.makeProcess {
-  const sent = new WeakSet<Uint8Array>();
-  return (options, outbox) => new NoResendGroup(options, outbox, sent);
+  const sentPayloads = new WeakSet<Uint8Array>();
+  return (options, outbox) => new NoResendGroup(options, outbox, sentPayloads);
 }
 
 class NoResendGroup extends GroupProcess {
-  readonly #sent: WeakSet<Uint8Array>;
-  #isWaiting = false;
+  readonly #sentPayloads: WeakSet<Uint8Array>;
+  #isStuck = false;
 
-  constructor(options: GroupOptions, outbox: GroupOutbox, sent: WeakSet<Uint8Array>) {
+  constructor(options: GroupOptions, outbox: GroupOutbox, sentPayloads: WeakSet<Uint8Array>) {
     super(options, outbox);
-    this.#sent = sent;
+    this.#sentPayloads = sentPayloads;
   }
 
   override get writable(): boolean {
-    return !this.#isWaiting && super.writable;
+    return !this.#isStuck && super.writable;
   }
 
   override multicast(payload: Uint8Array, now: Millis): number {
-    this.#isWaiting ||= this.#sent.has(payload);
-    this.#sent.add(payload);
-    return this.#isWaiting ? 0 : super.multicast(payload, now);
+    this.#isStuck ||= this.#sentPayloads.has(payload);
+    this.#sentPayloads.add(payload);
+    return this.#isStuck ? 0 : super.multicast(payload, now);
   }
 }
 
-/** Ignores accepted proposals and always proposes its own. */
+/** Ignores accepted proposals and always proposes its own view. */
 export class OwnProposalViewChange extends ViewChange {
-  override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
-    return super.choose(withoutAccepted(answers));
+  override choose(replies: ReadonlyMap<ProcessId, Frozen>): Successor | null {
+    return super.choose(withoutAccepted(replies));
   }
 }
 
 /** Proposes the cut of the accepted proposal with a member list that it chose itself. */
 export class MixedProposalViewChange extends ViewChange {
-  override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
-    const accepted = super.choose(answers);
-    const own = super.choose(withoutAccepted(answers));
-    return accepted === null || own === null ? accepted : { ...own, cut: accepted.cut };
+  override choose(replies: ReadonlyMap<ProcessId, Frozen>): Successor | null {
+    const accepted = super.choose(replies);
+    const ownProposal = super.choose(withoutAccepted(replies));
+    return accepted === null || ownProposal === null
+      ? accepted
+      : { ...ownProposal, cut: accepted.cut };
   }
 }
 
-function withoutAccepted(answers: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId, Frozen> {
-  return new Map([...answers].map(([p, answer]) => [p, { ...answer, accepted: null }]));
+function withoutAccepted(replies: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId, Frozen> {
+  return new Map([...replies].map(([p, reply]) => [p, { ...reply, accepted: null }]));
 }
 
-/** Counts a reply of this type towards the latest ballot, whichever ballot it was for. */
+/**
+ * Creates a view change that counts each reply of this type towards the latest ballot, even if the
+ * reply was for an earlier one.
+ */
 export function makeStaleReplyViewChange(
   type: "frozen" | "accept",
   ...args: ConstructorParameters<typeof ViewChange>
 ): ViewChange {
   const [view, self, context, absences] = args;
   let ballot = 0;
-  const observed = withOverrides(context, {
+  const observedContext = withOverrides(context, {
     sendViewMessage: (to, event) => {
       if (event.type === "freeze") ballot = event.ballot;
       context.sendViewMessage(to, event);
     },
   });
-  const viewChange = new ViewChange(view, self, observed, absences);
+  const viewChange = new ViewChange(view, self, observedContext, absences);
   return withOverrides(viewChange, {
     receive: (from, event) =>
       viewChange.receive(from, event.type === type ? { ...event, ballot } : event),
@@ -181,26 +188,26 @@ export class NextViewQuorumViewChange extends ViewChange {
 
 /** Uses the same run number for all views. */
 export class SingleRunGroup extends ViewSyncGroup {
-  readonly #run: () => number;
+  readonly #getLatestRun: () => number;
 
   constructor(self: Member, options: ViewOptions, outbox: ViewSyncOutbox) {
-    let latest = SIMULATED_RUN;
+    let latestRun = SIMULATED_RUN;
     super(
       self,
       options,
       withOverrides(outbox, {
         open: (run, ...channel) => {
-          if (isViewRun(run)) latest = run;
+          if (isViewRun(run)) latestRun = run;
           return outbox.open(isViewRun(run) ? SIMULATED_RUN : run, ...channel);
         },
         close: (run) => outbox.close(isViewRun(run) ? SIMULATED_RUN : run),
       }),
     );
-    this.#run = () => latest;
+    this.#getLatestRun = () => latestRun;
   }
 
   override receiveFrame(run: number, frame: Frame, now: Millis): boolean {
-    return super.receiveFrame(isViewRun(run) ? this.#run() : run, frame, now);
+    return super.receiveFrame(isViewRun(run) ? this.#getLatestRun() : run, frame, now);
   }
 }
 
@@ -217,12 +224,12 @@ export function makeExcludedDeliveryGroup(
 ): ViewSyncGroup {
   let process: GroupProcess | null = null;
   const makeProcess: typeof VIEW_PARTS.makeProcess = (options, outbox) => {
-    const real = new GroupProcess(options, outbox);
-    process = real;
-    return withOverrides(real, {
-      flush: (...end) => {
+    const realProcess = new GroupProcess(options, outbox);
+    process = realProcess;
+    return withOverrides(realProcess, {
+      flush: (...args) => {
         process = null;
-        real.flush(...end);
+        realProcess.flush(...args);
       },
     });
   };

@@ -28,10 +28,10 @@ export class FlowMeter {
 /** Returns the combined goodput of the flows, in bytes per second. */
 export function goodput(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
   let bytes = 0;
-  const first = Math.round(from / BUCKET_MS);
-  const end = Math.round(to / BUCKET_MS);
+  const firstBucket = Math.round(from / BUCKET_MS);
+  const endBucket = Math.round(to / BUCKET_MS);
   for (const { buckets } of flows) {
-    for (let bucket = first; bucket < end; bucket++) bytes += buckets[bucket] ?? 0;
+    for (let bucket = firstBucket; bucket < endBucket; bucket++) bytes += buckets[bucket] ?? 0;
   }
-  return bytes / (end - first) / BUCKET_MS * 1000;
+  return bytes / (endBucket - firstBucket) / BUCKET_MS * 1000;
 }

@@ -36,7 +36,7 @@ import { SIMULATED_RUN } from "./simulated_process.ts";
 export interface ObservedView {
   /** The run number of its frames. */
   readonly run: number;
-  /** Its members, and how many messages of each belong to earlier views. */
+  /** Its members. `before` counts each member's messages in earlier views. */
   readonly members: readonly { readonly process: ProcessId; readonly before: number }[];
 }
 
@@ -56,11 +56,11 @@ class RecordedFlight {
   readonly #start: FlightStart;
   readonly #isFirst: boolean;
   #position = -1;
-  #hasLast = false;
+  #hasLastPiece = false;
   /** The number of pieces in flight. */
-  #inFlight = 0;
+  #inFlightCount = 0;
   #arrivedAt: Millis | null = null;
-  #fate: FlightFate = "underway";
+  #outcome: FlightFate = "underway";
 
   constructor(start: FlightStart) {
     this.#start = start;
@@ -78,22 +78,22 @@ class RecordedFlight {
 
   add({ position, isLast }: MessagePiece): void {
     this.#position = position;
-    this.#hasLast ||= isLast;
-    this.#inFlight++;
+    this.#hasLastPiece ||= isLast;
+    this.#inFlightCount++;
   }
 
   /** Records the outcome of one piece. */
-  settle(fate: Exclude<FlightFate, "underway">, now: Millis): void {
-    this.#inFlight--;
-    if (this.#fate !== "underway") return; // Another piece has already decided the outcome.
-    const isWaiting = this.#inFlight > 0 || (this.#isFirst && !this.#hasLast);
-    if (fate === "arrived" && isWaiting) return;
-    this.#fate = fate;
-    if (fate === "arrived" || fate === "unheard") this.#arrivedAt = now;
+  settle(outcome: Exclude<FlightFate, "underway">, now: Millis): void {
+    this.#inFlightCount--;
+    if (this.#outcome !== "underway") return; // Another piece has already decided the outcome.
+    const isWaiting = this.#inFlightCount > 0 || (this.#isFirst && !this.#hasLastPiece);
+    if (outcome === "arrived" && isWaiting) return;
+    this.#outcome = outcome;
+    if (outcome === "arrived" || outcome === "unheard") this.#arrivedAt = now;
   }
 
   toFlight(): Flight {
-    return { ...this.#start, arrivedAt: this.#arrivedAt, fate: this.#fate };
+    return { ...this.#start, arrivedAt: this.#arrivedAt, fate: this.#outcome };
   }
 }
 
@@ -112,20 +112,20 @@ export class NetworkRecorder implements GroupObserver {
   readonly #maxFlights: number;
   readonly #pieces: PieceDecoder;
   readonly #flights: RecordedFlight[] = [];
-  #omitted = 0;
+  #omittedCount = 0;
   readonly #faults: TracedFault[] = [];
   #healedAt: Millis | null = null;
   /** By datagram number. */
-  readonly #tracked = new Map<number, TrackedDatagram>();
-  /** The last piece sent over each link. */
-  readonly #sentUpTo = new Map<number, number>();
+  readonly #trackedDatagrams = new Map<number, TrackedDatagram>();
+  /** The position of the last piece sent over each link. */
+  readonly #lastSentPositions = new Map<number, number>();
   /**
    * The pieces that have arrived over each link, and the number of parity datagrams per FEC row.
    */
-  readonly #arrived = new Map<number, Set<number>>();
-  readonly #parities = new Map<string, number>();
+  readonly #arrivedPositions = new Map<number, Set<number>>();
+  readonly #parityCounts = new Map<string, number>();
   /** The latest flight of each kind over each link; it may not have all its pieces yet. */
-  readonly #latest = new Map<number, RecordedFlight>();
+  readonly #latestFlights = new Map<number, RecordedFlight>();
 
   /** Keeps the first `maxFlights` flights and only counts the rest. */
   constructor(
@@ -140,7 +140,7 @@ export class NetworkRecorder implements GroupObserver {
   trace(): NetworkTrace {
     return {
       flights: this.#flights.map((flight) => flight.toFlight()),
-      left: this.#omitted,
+      left: this.#omittedCount,
       faults: [...this.#faults],
       healedAt: this.#healedAt,
     };
@@ -158,8 +158,8 @@ export class NetworkRecorder implements GroupObserver {
     const duplicate: RecordedFlight[] = [];
     for (const piece of pieces) {
       if (piece.covered !== null) continue;
-      const isRetransmission = piece.position <= (this.#sentUpTo.get(link) ?? 0);
-      if (!isRetransmission) this.#sentUpTo.set(link, piece.position);
+      const isRetransmission = piece.position <= (this.#lastSentPositions.get(link) ?? 0);
+      if (!isRetransmission) this.#lastSentPositions.set(link, piece.position);
       original.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
       if (datagram.outcome !== "doubled") continue;
       duplicate.push(this.#addToFlight(datagram, piece, isRetransmission, true, now));
@@ -169,17 +169,24 @@ export class NetworkRecorder implements GroupObserver {
       for (const flight of original) flight.settle(outcome, now);
     } else {
       const copies = outcome === "doubled" ? 2 : 1;
-      this.#tracked.set(number, { datagram, sentAt: now, pieces, original, duplicate, copies });
+      this.#trackedDatagrams.set(number, {
+        datagram,
+        sentAt: now,
+        pieces,
+        original,
+        duplicate,
+        copies,
+      });
     }
   }
 
   settled(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void {
-    const tracked = this.#tracked.get(number);
+    const tracked = this.#trackedDatagrams.get(number);
     if (tracked === undefined) return; // The datagram carries no message.
-    if (--tracked.copies === 0) this.#tracked.delete(number);
+    if (--tracked.copies === 0) this.#trackedDatagrams.delete(number);
     const flights = isDuplicate ? tracked.duplicate : tracked.original;
     for (const flight of flights) flight.settle(fate, now);
-    if (fate === "arrived") this.#arrive(tracked, now);
+    if (fate === "arrived") this.#recordArrival(tracked, now);
   }
 
   slowed(process: ProcessId, end: Millis): void {
@@ -202,17 +209,17 @@ export class NetworkRecorder implements GroupObserver {
   }
 
   /**
-   * Records an arrival. Parity datagrams recover the missing pieces of their row once there are as
-   * many of them as missing datagrams.
+   * Records an arrival. Parity datagrams recover the missing pieces of their FEC row once their
+   * number reaches that of the missing datagrams.
    */
-  #arrive({ datagram, sentAt, pieces }: TrackedDatagram, now: Millis): void {
+  #recordArrival({ datagram, sentAt, pieces }: TrackedDatagram, now: Millis): void {
     const link = linkKey(datagram);
-    const arrived = this.#arrived.getOrInsertComputed(link, () => new Set());
+    const arrived = this.#arrivedPositions.getOrInsertComputed(link, () => new Set());
     const missing = pieces.filter(({ position }) => !arrived.has(position));
     if (pieces[0]!.covered !== null) {
       const row = `${link} ${pieces[0]!.position}`;
-      const parities = (this.#parities.get(row) ?? 0) + 1;
-      this.#parities.set(row, parities);
+      const parities = (this.#parityCounts.get(row) ?? 0) + 1;
+      this.#parityCounts.set(row, parities);
       if (new Set(missing.map(({ covered }) => covered)).size > parities) return;
       for (const piece of missing) {
         this.#addToFlight(datagram, piece, true, false, sentAt).settle("arrived", now);
@@ -230,15 +237,15 @@ export class NetworkRecorder implements GroupObserver {
     now: Millis,
   ): RecordedFlight {
     const kind = 4 * linkKey(datagram) + 2 * Number(isRetransmission) + Number(isDuplicate);
-    let flight = this.#latest.get(kind);
+    let flight = this.#latestFlights.get(kind);
     if (flight === undefined || !flight.accepts(piece, now)) {
       const { from, to } = datagram;
       const { sender, seq } = piece;
       const start = { from, to, sender, seq, sentAt: now };
       flight = new RecordedFlight({ ...start, isRetransmission, isDuplicate });
-      this.#latest.set(kind, flight);
+      this.#latestFlights.set(kind, flight);
       if (this.#flights.length < this.#maxFlights) this.#flights.push(flight);
-      else this.#omitted++;
+      else this.#omittedCount++;
     }
     flight.add(piece);
     return flight;
@@ -249,7 +256,7 @@ function linkKey({ from, to }: SentDatagram): number {
   return from * MAX_PROCESSES + to;
 }
 
-/** The recorder decodes as a nonexistent member, so that no datagram is rejected as its own. */
+/** The recorder decodes as a nonexistent member, because a reader rejects datagrams from itself. */
 const NO_MEMBER: ProcessId = -1;
 
 /** A fragment of a message, or a whole unfragmented message. */
@@ -271,7 +278,7 @@ export class PieceDecoder {
   /** By run number. */
   readonly #views = new Map<number, ViewDecoder>();
   /** Caches the last datagram, because a multicast sends the same bytes to many receivers. */
-  #bytes: Uint8Array | null = null;
+  #cachedBytes: Uint8Array | null = null;
   #pieces: readonly MessagePiece[] = [];
 
   /** @param size The initial number of processes. */
@@ -289,8 +296,8 @@ export class PieceDecoder {
 
   /** Returns the message pieces in a datagram, if any. */
   read(bytes: Uint8Array): readonly MessagePiece[] {
-    if (bytes === this.#bytes) return this.#pieces;
-    this.#bytes = bytes;
+    if (bytes === this.#cachedBytes) return this.#pieces;
+    this.#cachedBytes = bytes;
     this.#pieces = isViewDatagram(bytes) ? [] : this.#readFrame(bytes);
     return this.#pieces;
   }
@@ -306,7 +313,7 @@ export class PieceDecoder {
 }
 
 /** An upper bound on a process's segments in one view. */
-const SEGMENTS_MAX = 2 ** 32;
+const MAX_SEGMENTS_PER_VIEW = 2 ** 32;
 
 /** Decodes the frames of one view. */
 class ViewDecoder {
@@ -315,38 +322,40 @@ class ViewDecoder {
   readonly #frame: Frame;
   readonly #streams: readonly SegmentedMessages[];
   /** The position of the view's first piece. */
-  readonly #from: number;
+  readonly #firstPosition: number;
 
-  constructor({ run, members }: ObservedView, order: Order, earlierViews: number) {
+  constructor({ run, members }: ObservedView, order: Order, earlierViewCount: number) {
     const size = members.length;
     this.#members = members;
     this.#reader = new DatagramReader(run, NO_MEMBER, size, highestSegmentKind(order));
     this.#frame = new Frame(size);
     this.#streams = members.map(() => new SegmentedMessages());
-    this.#from = earlierViews * SEGMENTS_MAX;
+    this.#firstPosition = earlierViewCount * MAX_SEGMENTS_PER_VIEW;
   }
 
   /** Returns the pieces in a frame; null if the frame belongs to another view. */
   read(bytes: Uint8Array): readonly MessagePiece[] | null {
     const result = this.#reader.read(bytes, this.#frame);
     if (result === "other run") return null;
-    return result === "frame" ? this.#collect() : [];
+    return result === "frame" ? this.#collectPieces() : [];
   }
 
-  #collect(): MessagePiece[] {
+  #collectPieces(): MessagePiece[] {
     const { kind, from, firstSeq, kinds, counts } = this.#frame;
     const { process: sender, before } = this.#members[from]!;
     if (kind === FrameKind.bestEffort) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
     const isParity = kind === FrameKind.parity;
     const covered = isParity ? counts.flatMap((count, i) => Array<number>(count).fill(i)) : null;
-    if (!isParity) { for (const [i, each] of kinds.entries()) stream.add(firstSeq + i, each); }
+    if (!isParity) {
+      for (const [i, segmentKind] of kinds.entries()) stream.add(firstSeq + i, segmentKind);
+    }
     const pieces: MessagePiece[] = [];
     for (let i = 0; i < (covered ?? kinds).length; i++) {
       const segment = firstSeq + i;
       const seq = stream.messageOf(segment);
       const isLast = stream.isLast(segment);
-      const position = this.#from + segment;
+      const position = this.#firstPosition + segment;
       if (seq === 0) continue;
       pieces.push({ sender, seq: before + seq, position, isLast, covered: covered?.[i] ?? null });
     }
@@ -367,16 +376,16 @@ class SegmentedMessages {
   readonly #messages: number[] = [0];
   readonly #kinds: number[] = [0];
   /** The number of complete messages. */
-  #complete = 0;
+  #completeCount = 0;
 
   /** Adds the next segment. Retransmitted segments are ignored. */
   add(segment: number, kind: number): void {
     if (segment < this.#messages.length) return;
     assert(segment === this.#messages.length, "segments are first sent in order");
     const isMessageSegment = kind === SegmentKind.last || kind === SegmentKind.more;
-    this.#messages.push(isMessageSegment ? this.#complete + 1 : 0);
+    this.#messages.push(isMessageSegment ? this.#completeCount + 1 : 0);
     this.#kinds.push(kind);
-    if (kind === SegmentKind.last) this.#complete++;
+    if (kind === SegmentKind.last) this.#completeCount++;
   }
 
   /** Returns the number of the message that a segment belongs to; 0 for a control segment. */

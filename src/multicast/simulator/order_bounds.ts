@@ -1,7 +1,6 @@
 /**
  * Upper bounds on delivery latency and on the time that a run needs to finish. They are derived
- * from what the network really did: its delays, its faults, and the round trips that the load needs
- * under the run's limits.
+ * from the run itself: its observed delays, its faults, and the round trips that its load needs.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -13,23 +12,24 @@ import { FIRST_HEARTBEAT_MS } from "../protocol/views/failure_detector.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
-/**
- * Within this time after a fault, a process has retried, and so has the process that must reply.
- */
-const RETRIES_MS: Millis = 3000;
+/** Within this time after a fault, both a process and the peer that must reply have retried. */
+const RETRY_ALLOWANCE_MS: Millis = 3000;
 
-/** The round trips needed after that: to retransmit, to acknowledge, and to agree on completion. */
-const ROUND_TRIPS = 5;
+/**
+ * The round trips needed after the retries: to retransmit, to acknowledge, and to agree on
+ * completion.
+ */
+const RECOVERY_ROUND_TRIPS = 5;
 
 /** How often a saturated link may carry the same data, because queues overflow. */
-const TIMES_SENT = 3;
+const MAX_TRANSMISSIONS = 3;
 
 /** With `--order none`, how long a process waits for missing messages at the end. */
-const SETTLING_MS: Millis = 10_000;
+const FINAL_WAIT_MS: Millis = 10_000;
 
 /** Tracks the fault-free periods of a run, and the longest delay within them. */
 export class CalmPeriodTracker {
-  #since: Micros = 0;
+  #periodStart: Micros = 0;
   /** The number of faults in progress. */
   #activeFaults = 0;
   readonly #periods: FaultFreePeriod[] = [];
@@ -38,7 +38,7 @@ export class CalmPeriodTracker {
   /** Records an instantaneous fault, such as a lost datagram. */
   recordFault(now: Micros): void {
     this.#closePeriod(now);
-    this.#since = now;
+    this.#periodStart = now;
   }
 
   /** Records the start of a fault with a duration, such as a pause. */
@@ -49,7 +49,7 @@ export class CalmPeriodTracker {
 
   faultEnded(now: Micros): void {
     this.#activeFaults--;
-    this.#since = now;
+    this.#periodStart = now;
   }
 
   /** Records the transit time of a datagram. */
@@ -59,25 +59,27 @@ export class CalmPeriodTracker {
 
   /** Returns the bounds for the run up to `now`. */
   bounds(options: OrderSimulationOptions, now: Micros): PaceBounds {
-    const last = this.#activeFaults > 0 ? [] : [{ from: this.#since / 1000, to: now / 1000 }];
+    const currentPeriod = this.#activeFaults > 0
+      ? []
+      : [{ from: this.#periodStart / 1000, to: now / 1000 }];
     const roundTripMs = 2 * this.#longestDelay / 1000;
     const { faults: { crashes }, silentRate = 0 } = options;
     const silenceMs = crashes > 0 && silentRate > 0 ? FIRST_HEARTBEAT_MS : 0;
-    const longestMs = RETRIES_MS + silenceMs + transferMs(options) +
-      roundTripMs * (ROUND_TRIPS + countRounds(options));
-    const settlingMs = options.order === "none" ? SETTLING_MS : 0;
+    const longestMs = RETRY_ALLOWANCE_MS + silenceMs + transferMs(options) +
+      roundTripMs * (RECOVERY_ROUND_TRIPS + countRounds(options));
+    const finalWaitMs = options.order === "none" ? FINAL_WAIT_MS : 0;
     return {
-      calms: [...this.#periods, ...last],
+      calms: [...this.#periods, ...currentPeriod],
       longestMs,
-      startMs: RETRIES_MS + roundTripMs * ROUND_TRIPS + options.intervalMaxMs,
-      endMs: longestMs + settlingMs,
+      startMs: RETRY_ALLOWANCE_MS + roundTripMs * RECOVERY_ROUND_TRIPS + options.intervalMaxMs,
+      endMs: longestMs + finalWaitMs,
     };
   }
 
-  /** Records the calm period that ends now, unless it was too short to prove anything. */
+  /** Records the fault-free period that ends now, unless it was too short to prove anything. */
   #closePeriod(now: Micros): void {
-    if (this.#activeFaults > 0 || now - this.#since < RETRIES_MS * 1000) return;
-    this.#periods.push({ from: this.#since / 1000, to: now / 1000 });
+    if (this.#activeFaults > 0 || now - this.#periodStart < RETRY_ALLOWANCE_MS * 1000) return;
+    this.#periods.push({ from: this.#periodStart / 1000, to: now / 1000 });
   }
 }
 
@@ -91,6 +93,7 @@ export function countRounds(options: OrderSimulationOptions): number {
   const segments = countSegments(options);
   const halfBytes = sharedBufferBytes / 2;
   const windowBytes = Math.max(Math.min(4096, halfBytes), halfBytes / Math.max(1, processes - 1));
+  // The terms cover the reorder buffer, the hold-back queue, the gap list and the send window.
   // Segments that arrive too early are dropped, and requested again only after a timeout.
   return 3 * segments / reorderLimit + 2 * segments / holdbackLimit + segments / gapLimit / 8 +
     2 * (messages * payloadBytes + 16 * segments) / windowBytes;
@@ -104,7 +107,7 @@ export function transferMs(options: OrderSimulationOptions): Millis {
   const { processes, messages, payloadBytes, bytesPerSecond = Infinity } = options;
   const datagrams = countSegments(options) * (1 + processes);
   const bytes = messages * payloadBytes + datagrams * (headerBytes(processes) + HEADER_BYTES);
-  return TIMES_SENT * bytes / bytesPerSecond * 1000;
+  return MAX_TRANSMISSIONS * bytes / bytesPerSecond * 1000;
 }
 
 /** Returns an upper bound on the segments that one process sends. */

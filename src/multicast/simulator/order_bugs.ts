@@ -113,8 +113,8 @@ const BUGS: readonly Bug[] = [
     caughtBy: "liveness",
     makeGroup: withProcess((options, outbox) => {
       // The first transmission is a multicast, so unicast segments are retransmissions.
-      const sendOnce = dropUnicasts(outbox, ({ times }) => times.length > 0);
-      return new GroupProcess(options, sendOnce);
+      const nonRetransmittingOutbox = dropUnicasts(outbox, ({ times }) => times.length > 0);
+      return new GroupProcess(options, nonRetransmittingOutbox);
     }),
   },
   {

@@ -1,4 +1,7 @@
-/** The latency and traffic costs of an ordered multicast run. Only runs on a track have costs. */
+/**
+ * The latency and traffic costs of an ordered multicast run. Only runs of a benchmark scenario have
+ * costs.
+ */
 
 import type { Millis } from "../../base/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../history/journal.ts";
@@ -6,7 +9,7 @@ import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 import { findTrack, type TrackName } from "./order_tracks.ts";
 
-const KINDS = {
+const COST_KINDS = {
   tail: "ms to deliver a message, slowest tenth",
   worst: "ms to deliver a message, slowest one",
   end: "ms from the last multicast to the end",
@@ -14,19 +17,19 @@ const KINDS = {
   bytes: "bytes per message",
 } as const;
 
-const TRACK_DESCRIPTIONS: Readonly<Record<TrackName, string>> = {
+const SCENARIO_DESCRIPTIONS: Readonly<Record<TrackName, string>> = {
   sparse: "few messages with losses",
   dense: "many messages with losses",
   bulk: "large messages on a long path",
   shaken: "paused processes and links",
 };
 
-/** The description of each cost: one per kind and track. */
+/** The description of each cost: one per kind and scenario. */
 export const ORDER_COSTS: Readonly<Record<string, string>> = Object.fromEntries(
-  Object.entries(TRACK_DESCRIPTIONS).flatMap(([track, trackText]) =>
-    Object.entries(KINDS).map((
+  Object.entries(SCENARIO_DESCRIPTIONS).flatMap(([scenario, scenarioText]) =>
+    Object.entries(COST_KINDS).map((
       [kind, kindText],
-    ) => [`${track}-${kind}`, `${kindText} (${trackText})`])
+    ) => [`${scenario}-${kind}`, `${kindText} (${scenarioText})`])
   ),
 );
 
@@ -38,18 +41,18 @@ export interface RunMeasurements {
   readonly endedMs: Millis;
 }
 
-/** Returns the costs of a finished run; empty if the run isn't on a track. */
+/** Returns the costs of a finished run; empty if the run matches no scenario. */
 export function computeOrderCosts(
   options: OrderSimulationOptions,
   measurements: RunMeasurements,
 ): Costs {
-  const track = findTrack(options);
-  if (track === null) return {};
+  const scenario = findTrack(options);
+  if (scenario === null) return {};
   const { journals, datagrams, bytes, endedMs } = measurements;
   const { delays, lastMulticastMs } = collectDelays(journals);
   if (delays.length === 0) return {};
   const messages = journals.length * options.messages;
-  const costs: Readonly<Record<keyof typeof KINDS, number>> = {
+  const costs: Readonly<Record<keyof typeof COST_KINDS, number>> = {
     tail: quantile(delays, 0.9),
     worst: quantile(delays, 1),
     end: endedMs - lastMulticastMs,
@@ -57,7 +60,7 @@ export function computeOrderCosts(
     bytes: bytes / messages,
   };
   return Object.fromEntries(
-    Object.entries(costs).map(([kind, cost]) => [`${track}-${kind}`, cost]),
+    Object.entries(costs).map(([kind, cost]) => [`${scenario}-${kind}`, cost]),
   );
 }
 
@@ -81,6 +84,6 @@ function collectDelays(journals: readonly Journal[]) {
 }
 
 /** Returns the nearest-rank quantile. */
-function quantile(sorted: Float64Array, share: number): number {
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)]!;
+function quantile(sortedValues: Float64Array, share: number): number {
+  return sortedValues[Math.max(0, Math.ceil(share * sortedValues.length) - 1)]!;
 }

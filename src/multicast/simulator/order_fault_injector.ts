@@ -22,16 +22,16 @@ import type { OrderTraffic } from "./order_traffic.ts";
 import type { Refusal, ScheduledEvent, SimulatedNode } from "./simulated_node.ts";
 
 /** A fault may recur within this time after its recovery. */
-const RELAPSE_WITHIN: Micros = 200_000;
+const MAX_RECURRENCE_DELAY_MICROS: Micros = 200_000;
 
 /**
  * Detecting a crash takes three one-way trips: one for the reset, and two for the refused
  * reconnect.
  */
-const DETECTION_TRIPS = 3;
+const DETECTION_ONE_WAY_TRIPS = 3;
 
-/** How often a refusal is retried while its receiver is paused. */
-const PAUSED_RETRY: Micros = 50_000;
+/** The retry interval for a refusal whose receiver is paused. */
+const PAUSED_RETRY_MICROS: Micros = 50_000;
 
 /** The parts of the simulation that fault injection uses. */
 export interface FaultWorld {
@@ -62,29 +62,30 @@ export class OrderFaultInjector {
   readonly #world: FaultWorld;
   readonly #random: Random;
   /**
-   * A separate stream for membership changes, so that they don't affect the draws from `#random`.
+   * A separate PRNG stream for membership changes, so that they don't affect the draws from
+   * `#random`.
    */
-  readonly #changeRandom: Random;
-  readonly #applied = new Map<Fault, AppliedFault>();
+  readonly #membershipRandom: Random;
+  readonly #appliedFaults = new Map<Fault, AppliedFault>();
   /** The faults that currently refuse connections. */
   readonly #firewalls = new Set<Fault>();
-  #restarts: number;
+  #remainingRestarts: number;
   /** The next unused slot. */
   #nextFreeSlot: number;
 
-  constructor(world: FaultWorld, random: Random, changeRandom: Random) {
+  constructor(world: FaultWorld, random: Random, membershipRandom: Random) {
     this.#world = world;
     this.#random = random;
-    this.#changeRandom = changeRandom;
-    this.#restarts = world.changes.restarts;
+    this.#membershipRandom = membershipRandom;
+    this.#remainingRestarts = world.changes.restarts;
     this.#nextFreeSlot = world.options.processes + world.changes.joins;
   }
 
-  inject(planned: Fault): void {
+  inject(plannedFault: Fault): void {
     const world = this.#world;
-    const fault = this.#aim(planned);
+    const fault = this.#retarget(plannedFault);
     const node = "process" in fault ? world.slots[fault.process] : undefined;
-    this.#applied.set(planned, { fault, node });
+    this.#appliedFaults.set(plannedFault, { fault, node });
     world.observer?.faultStarted(this.#toProcessNumbers(fault));
     if (fault.kind === "crash" && world.changes.patienceMs !== null) {
       world.calmTracker.recordFault(world.time.now);
@@ -108,11 +109,11 @@ export class OrderFaultInjector {
     }
   }
 
-  recover(planned: Fault): void {
+  recover(plannedFault: Fault): void {
     const world = this.#world;
-    const { fault, node } = this.#applied.get(planned)!;
+    const { fault, node } = this.#appliedFaults.get(plannedFault)!;
     world.calmTracker.faultEnded(world.time.now);
-    if (world.options.aims?.includes("relapses")) this.#relapse(fault);
+    if (world.options.aims?.includes("relapses")) this.#maybeRepeat(fault);
     if (fault.kind === "partition") {
       for (const { from, to } of fault.links) world.network.join(from, to);
       this.notifyExits();
@@ -134,7 +135,7 @@ export class OrderFaultInjector {
     const { nodes, calmTracker } = this.#world;
     this.#firewalls.add(fault);
     calmTracker.faultStarted(this.#world.time.now);
-    for (const node of nodes) this.#refuse(node, node.process.group.view?.members ?? []);
+    for (const node of nodes) this.#refuseConnections(node, node.process.group.view?.members ?? []);
   }
 
   removeFirewall(fault: Fault): void {
@@ -148,7 +149,7 @@ export class OrderFaultInjector {
     const now = this.#world.time.now;
     const end = Math.min(
       Math.round(faultPeriodMs * 1000),
-      now + 1 + Math.floor(this.#changeRandom.between(0, faults.partitionMaxMs * 1000)),
+      now + 1 + Math.floor(this.#membershipRandom.between(0, faults.partitionMaxMs * 1000)),
     );
     if (end <= now + 1) return;
     const { slot } = nodes[process]!;
@@ -165,18 +166,20 @@ export class OrderFaultInjector {
     for (const node of this.#world.nodes) if (node.gone) this.notifyExit(node);
   }
 
-  /** Notifies all processes that can detect it of this exit. */
-  notifyExit(dead: SimulatedNode): void {
-    for (const node of this.#world.nodes) this.#notifyIfReachable(node, dead);
+  /** Reports this exit to all processes that can detect it. */
+  notifyExit(exitedNode: SimulatedNode): void {
+    for (const node of this.#world.nodes) this.#notifyIfReachable(node, exitedNode);
   }
 
-  /** Called when a process opens liveness connections to `members`, some of which may be gone. */
+  /**
+   * Called when a process opens liveness connections to `members`, some of which may have exited.
+   */
   connected(process: ProcessId, members: readonly Member[]): void {
     const { nodes } = this.#world;
     for (const { id } of members) {
       if (nodes[id]?.gone) this.#notifyIfReachable(nodes[process]!, nodes[id]);
     }
-    if (this.#firewalls.size > 0) this.#refuse(nodes[process]!, members);
+    if (this.#firewalls.size > 0) this.#refuseConnections(nodes[process]!, members);
   }
 
   /**
@@ -195,9 +198,9 @@ export class OrderFaultInjector {
     const other = nodes[from]!;
     // A restarted process listens on the same port, so the connection isn't refused.
     if (node.gone || slots[other.slot] !== other) return;
-    if (node.pauses > 0) return schedule(now + PAUSED_RETRY, { kind, process, from });
+    if (node.pauses > 0) return schedule(now + PAUSED_RETRY_MICROS, { kind, process, from });
     const { self: member } = other.process.group;
-    if (kind === "death" && this.shareHost(node, other)) {
+    if (kind === "exit" && this.shareHost(node, other)) {
       node.process.confirmExit(member, now / 1000);
     } else node.process.suspect(member, now / 1000);
     scheduleTurn(process, now);
@@ -211,26 +214,28 @@ export class OrderFaultInjector {
     for (const packet of node.waiting) world.traffic.drop(packet);
     world.updateEnded(node);
     if (failureTimeoutMs === null) return;
-    node.isSilentCrash = silentRate > 0 && this.#changeRandom.chance(silentRate);
+    node.isSilentCrash = silentRate > 0 && this.#membershipRandom.chance(silentRate);
     this.notifyExit(node);
-    if (this.#restarts === 0) return;
-    this.#restarts--;
-    const downtime = Math.floor(this.#changeRandom.between(0, restartMaxMs * 1000));
-    const isMoved = moveRate > 0 && this.#changeRandom.chance(moveRate);
+    if (this.#remainingRestarts === 0) return;
+    this.#remainingRestarts--;
+    const downtime = Math.floor(this.#membershipRandom.between(0, restartMaxMs * 1000));
+    const isMoved = moveRate > 0 && this.#membershipRandom.chance(moveRate);
     if (isMoved) world.counts.moved++;
     const slot = isMoved ? this.#nextFreeSlot++ : node.slot;
     world.schedule(world.time.now + downtime, { kind: "start", process: slot });
   }
 
-  #notifyIfReachable(node: SimulatedNode, dead: SimulatedNode): void {
+  #notifyIfReachable(node: SimulatedNode, exitedNode: SimulatedNode): void {
     const { changes, network } = this.#world;
-    if (changes.patienceMs === null || dead.isSilentCrash || node.gone) return;
-    if (network.isCut(dead.slot, node.slot) || network.isCut(node.slot, dead.slot)) return;
-    this.#scheduleRefusal("death", node, dead);
+    if (changes.patienceMs === null || exitedNode.isSilentCrash || node.gone) return;
+    if (network.isCut(exitedNode.slot, node.slot) || network.isCut(node.slot, exitedNode.slot)) {
+      return;
+    }
+    this.#scheduleRefusal("exit", node, exitedNode);
   }
 
   /** Refuses a node's connections to the `members` that are behind a firewall. */
-  #refuse(node: SimulatedNode, members: readonly Member[]): void {
+  #refuseConnections(node: SimulatedNode, members: readonly Member[]): void {
     const { nodes, changes, counts } = this.#world;
     if (changes.patienceMs === null || node.gone) return;
     const links = [...this.#firewalls].flatMap((fault) => "links" in fault ? fault.links : []);
@@ -241,40 +246,50 @@ export class OrderFaultInjector {
     }
   }
 
-  #scheduleRefusal(kind: "death" | "refusal", node: SimulatedNode, other: SimulatedNode): void {
+  #scheduleRefusal(kind: "exit" | "refusal", node: SimulatedNode, other: SimulatedNode): void {
     const { options: { faults, links }, schedule } = this.#world;
-    const oneWayMs: Millis = faults.delayMeanMs + (links?.(other.slot, node.slot).delayMs ?? 0);
-    const at = this.#world.time.now + Math.round(DETECTION_TRIPS * oneWayMs * 1000) + 1;
+    const oneWayDelayMs: Millis = faults.delayMeanMs +
+      (links?.(other.slot, node.slot).delayMs ?? 0);
+    const at = this.#world.time.now + Math.round(DETECTION_ONE_WAY_TRIPS * oneWayDelayMs * 1000) +
+      1;
     schedule(at, { kind, process: node.number, from: other.number });
   }
 
-  /** With `--aim awaited`, redirects a fault to the process that most others are waiting for. */
-  #aim(fault: Fault): Fault {
+  /**
+   * With the fault target `awaited`, redirects a fault to the process that most others are waiting
+   * for.
+   */
+  #retarget(fault: Fault): Fault {
     const { options: { aims }, nodes } = this.#world;
     if (!aims?.includes("awaited") || !("process" in fault)) return fault;
-    const waiters = nodes.map(() => 0);
-    for (const { process } of nodes) for (const p of process.group.waitingFor) waiters[p]!++;
-    const most = Math.max(...waiters);
-    return most === 0 ? fault : { ...fault, process: nodes[waiters.indexOf(most)]!.slot };
+    const waiterCounts = nodes.map(() => 0);
+    for (const { process } of nodes) for (const p of process.group.waitingFor) waiterCounts[p]!++;
+    const maxWaiters = Math.max(...waiterCounts);
+    return maxWaiters === 0
+      ? fault
+      : { ...fault, process: nodes[waiterCounts.indexOf(maxWaiters)]!.slot };
   }
 
   /** May repeat a fault that has just ended, to interrupt the recovery. */
-  #relapse(fault: Fault): void {
+  #maybeRepeat(fault: Fault): void {
     const { options, schedule } = this.#world;
     const now = this.#world.time.now;
     const end = Math.round(options.faultPeriodMs * 1000);
-    const at = now + 1 + this.#random.below(RELAPSE_WITHIN);
+    const at = now + 1 + this.#random.below(MAX_RECURRENCE_DELAY_MICROS);
     if (at >= end || this.#random.chance(0.5)) return;
-    const again = { ...fault, at, end: at + 1 + this.#random.below(end - at) };
-    schedule(again.at, { kind: "fault", fault: again });
-    schedule(again.end, { kind: "recover", fault: again });
+    const repeatedFault = { ...fault, at, end: at + 1 + this.#random.below(end - at) };
+    schedule(repeatedFault.at, { kind: "fault", fault: repeatedFault });
+    schedule(repeatedFault.end, { kind: "recover", fault: repeatedFault });
   }
 
   /** Translates the slots in a fault to process numbers. */
   #toProcessNumbers(fault: Fault): Fault {
-    const numberAt = (slot: number) => this.#world.slots[slot]?.number ?? slot;
-    if ("process" in fault) return { ...fault, process: numberAt(fault.process) };
-    const links = fault.links.map(({ from, to }) => ({ from: numberAt(from), to: numberAt(to) }));
+    const toProcessNumber = (slot: number) => this.#world.slots[slot]?.number ?? slot;
+    if ("process" in fault) return { ...fault, process: toProcessNumber(fault.process) };
+    const links = fault.links.map(({ from, to }) => ({
+      from: toProcessNumber(from),
+      to: toProcessNumber(to),
+    }));
     return { ...fault, links };
   }
 }

@@ -23,19 +23,22 @@ import {
 import type { ScheduledEvent } from "./simulated_node.ts";
 
 /**
- * Returns the changes and plans of a run, with defaults for those that it omits. With the order
- * none, the membership is fixed.
+ * Returns the membership options and fault plans of a run, with defaults for those that it omits.
+ * With `--order none`, the membership is fixed.
  */
 export function resolveChanges(run: OrderSimulationOptions): MembershipChanges & FaultPlans {
-  const none: MembershipChanges & FaultPlans = { ...NO_CHANGES, ...NO_PLANS };
-  const changes = Object.keys(none).flatMap((name) => {
-    const value = run[name as keyof typeof none];
+  const defaults: MembershipChanges & FaultPlans = { ...NO_CHANGES, ...NO_PLANS };
+  const changes = Object.keys(defaults).flatMap((name) => {
+    const value = run[name as keyof typeof defaults];
     return value === undefined ? [] : [[name, value]];
   });
-  const all = withoutAbsentProcesses({ ...none, ...Object.fromEntries(changes) }, run.processes);
-  if (all.patienceMs !== null && run.order !== "none") return all;
+  const resolved = withoutAbsentProcesses(
+    { ...defaults, ...Object.fromEntries(changes) },
+    run.processes,
+  );
+  if (resolved.patienceMs !== null && run.order !== "none") return resolved;
   return {
-    ...all,
+    ...resolved,
     patienceMs: null,
     restarts: 0,
     restartPlan: [],
@@ -77,28 +80,29 @@ function withoutAbsentProcesses(
 /** Returns when the last planned fault ends. */
 export function planEndMs(run: Partial<FaultPlans>): Millis {
   const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
-  const moments = [...crashPlan, ...restartPlan].map(({ atMs }) => atMs);
-  return Math.max(0, ...moments, ...[...stopPlan, ...cutPlan].map(({ untilMs }) => untilMs));
+  const eventTimesMs = [...crashPlan, ...restartPlan].map(({ atMs }) => atMs);
+  return Math.max(0, ...eventTimesMs, ...[...stopPlan, ...cutPlan].map(({ untilMs }) => untilMs));
 }
 
 /** After the last planned fault, a group gets its failure timeout plus this time to recover. */
-const SETTLE_MS: Millis = 1000;
+const RECOVERY_ALLOWANCE_MS: Millis = 1000;
 
 /**
  * Returns the earliest end of a run: after all planned faults, and the group's recovery from them.
  */
 export function earliestEndMs(run: MembershipChanges & FaultPlans): Millis {
   const endMs = planEndMs(run);
-  return endMs === 0 ? 0 : endMs + (run.patienceMs === null ? 0 : run.patienceMs + SETTLE_MS);
+  return endMs === 0
+    ? 0
+    : endMs + (run.patienceMs === null ? 0 : run.patienceMs + RECOVERY_ALLOWANCE_MS);
 }
 
-/** An event with its time. */
 type TimedEvent = readonly [Micros, ScheduledEvent];
 
 /** The share of refusals that come from a proxy, while datagrams still pass. */
 const PROXY_SHARE = 0.3;
 
-interface ChangingRun {
+interface MembershipPlanInput {
   readonly options: OrderSimulationOptions;
   readonly changes: MembershipChanges & FaultPlans;
   /** The number of machines, including those whose processes start later. */
@@ -107,7 +111,7 @@ interface ChangingRun {
 
 /** Returns the run's joins, restarts, leaves, cuts and firewalls, with their times. */
 export function planChanges(
-  { options, changes, slots }: ChangingRun,
+  { options, changes, slots }: MembershipPlanInput,
   random: Random,
 ): readonly TimedEvent[] {
   const { processes: size, faultPeriodMs, faults } = options;
@@ -118,13 +122,13 @@ export function planChanges(
     plan.push([drawTime(), { kind: "start", process: slot }]);
   }
   for (const { process, atMs } of restartPlan) {
-    plan.push([micros(atMs), { kind: "start", process }]);
+    plan.push([toMicros(atMs), { kind: "start", process }]);
   }
   for (const process of chooseSome(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
   }
   const cuts = { slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
-  for (const fault of [...drawLinkCuts(linkCuts, cuts, random), ...plannedFaults(changes)]) {
+  for (const fault of [...drawLinkCuts(linkCuts, cuts, random), ...listPlannedFaults(changes)]) {
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
   }
@@ -145,11 +149,11 @@ function drawFirewall(
   slots: number,
   random: Random,
 ): TimedEvent[] {
-  const { at, end } = drawSpan(faultPeriodMs, faults.partitionMaxMs, random);
+  const { at, end } = drawPeriod(faultPeriodMs, faults.partitionMaxMs, random);
   const links = cutLinks("symmetric", slots, random);
   const fault: Fault = { kind: "partition", mode: "symmetric", links, at, end };
-  const refusals: TimedEvent[] = [[at, { kind: "reject", fault }], [end, {
-    kind: "unreject",
+  const refusals: TimedEvent[] = [[at, { kind: "add-firewall", fault }], [end, {
+    kind: "remove-firewall",
     fault,
   }]];
   if (random.chance(PROXY_SHARE)) return refusals;
@@ -164,15 +168,17 @@ function drawOneWayFault(at: Micros, size: number, slots: number, random: Random
   const [slot, peer] = chooseSome(size, 2, random) as [number, number];
   const isOneLink = random.chance(1 / 3);
   const isOutgoing = random.chance(0.5);
-  const others = isOneLink ? [peer] : [...Array(slots).keys()].filter((other) => other !== slot);
-  const links = others.map((other) =>
+  const otherSlots = isOneLink
+    ? [peer]
+    : [...Array(slots).keys()].filter((other) => other !== slot);
+  const links = otherSlots.map((other) =>
     isOutgoing ? { from: slot, to: other } : { from: other, to: slot }
   );
   const fault: Fault = { kind: "partition", mode: "one-way", links, at, end: Infinity };
-  const stranded = isOneLink ? [slot, peer] : [slot];
+  const isolatedSlots = isOneLink ? [slot, peer] : [slot];
   return [
     [at, { kind: "fault", fault }],
-    ...stranded.map((process): TimedEvent => [at, { kind: "strand", process }]),
+    ...isolatedSlots.map((process): TimedEvent => [at, { kind: "isolate", process }]),
   ];
 }
 
@@ -184,24 +190,24 @@ function drawLinkCuts(
 ): Fault[] {
   if (slots < 2) return [];
   return Array.from({ length: count }, () => {
-    const { at, end } = drawSpan(periodMs, maxMs, random);
+    const { at, end } = drawPeriod(periodMs, maxMs, random);
     return { kind: "partition", mode: "symmetric", links: drawBrokenPair(slots, random), at, end };
   });
 }
 
-function drawSpan(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault, "at" | "end"> {
-  const period = micros(periodMs);
+function drawPeriod(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault, "at" | "end"> {
+  const period = toMicros(periodMs);
   const at = Math.floor(random.between(0, period));
-  return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, micros(maxMs)))) };
+  return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, toMicros(maxMs)))) };
 }
 
-function plannedFaults({ crashPlan, stopPlan, cutPlan }: FaultPlans): Fault[] {
+function listPlannedFaults({ crashPlan, stopPlan, cutPlan }: FaultPlans): Fault[] {
   return [
     ...crashPlan.map(({ process, atMs }): Fault => {
-      return { kind: "crash", process, at: micros(atMs), end: Infinity };
+      return { kind: "crash", process, at: toMicros(atMs), end: Infinity };
     }),
     ...stopPlan.map(({ process, fromMs, untilMs }): Fault => {
-      return { kind: "pause", process, at: micros(fromMs), end: micros(untilMs) };
+      return { kind: "pause", process, at: toMicros(fromMs), end: toMicros(untilMs) };
     }),
     ...cutPlan.map(({ parts, fromMs, untilMs }): Fault => {
       const links = linksBetween(parts);
@@ -209,13 +215,13 @@ function plannedFaults({ crashPlan, stopPlan, cutPlan }: FaultPlans): Fault[] {
         kind: "partition",
         mode: "symmetric",
         links,
-        at: micros(fromMs),
-        end: micros(untilMs),
+        at: toMicros(fromMs),
+        end: toMicros(untilMs),
       };
     }),
   ];
 }
 
-function micros(ms: Millis): Micros {
+function toMicros(ms: Millis): Micros {
   return Math.round(ms * 1000);
 }

@@ -55,11 +55,11 @@ import {
 import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
 import { type Fate, ViewTracker } from "./view_tracker.ts";
 
-/** Independent random streams. The numbers are part of what a seed means. */
-const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
+/** Independent PRNG streams. Changing a number changes the run that each seed produces. */
+const STREAMS = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
 
 /** This long after the last fault, the run ends if the group has permanently lost its quorum. */
-const QUORUM_CHECK_MS: Millis = 10_000;
+const QUORUM_CHECK_DELAY_MS: Millis = 10_000;
 
 /** Runs a simulation to completion. */
 export function simulateOrder(
@@ -73,7 +73,7 @@ export function simulateOrder(
 
 export class OrderSimulation extends Simulation {
   readonly #options: OrderSimulationOptions;
-  readonly #changes: MembershipChanges & FaultPlans;
+  readonly #membershipOptions: MembershipChanges & FaultPlans;
   readonly #observer: GroupObserver | null;
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
@@ -83,91 +83,93 @@ export class OrderSimulation extends Simulation {
   readonly #counts = noOrderCounts();
   readonly #traffic: OrderTraffic;
   readonly #datagrams = new SharedDatagrams();
-  readonly #calmTracker = new CalmPeriodTracker();
-  readonly #views = new ViewTracker();
+  readonly #faultFreeTracker = new CalmPeriodTracker();
+  readonly #viewTracker = new ViewTracker();
   readonly #faultInjector: OrderFaultInjector;
   readonly #ballotFaults: BallotFaults;
   readonly #ballots: BallotEvent[] = [];
   /** The slots with slow receivers. */
-  readonly #slow: ReadonlySet<number>;
-  /** The slots that are cut off by a permanent fault. */
-  readonly #stranded = new Set<number>();
+  readonly #slowSlots: ReadonlySet<number>;
+  /** The slots that a permanent fault has isolated. */
+  readonly #isolatedSlots = new Set<number>();
   /** Defects that the network has reported. */
   readonly #defects: string[] = [];
-  /** The number of nodes that have ended. */
-  #endedCount = 0;
+  /** The number of nodes for which `isDone` is set. */
+  #doneCount = 0;
   /** The number of scheduled process starts, which the run waits for. */
   #pendingStarts = 0;
-  #end: Micros;
-  /** The run continues until then, even if nothing is left to deliver. */
-  readonly #settledAt: Micros;
+  #endAt: Micros;
+  /** The earliest end of the run, even if nothing is left to deliver. */
+  readonly #earliestEndAt: Micros;
 
   /** Creates the group and schedules the faults. An observer doesn't affect the run. */
   constructor(options: OrderSimulationOptions, observer: GroupObserver | null = null) {
     super();
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
-    const changes = this.#changes = resolveChanges(options);
+    const changes = this.#membershipOptions = resolveChanges(options);
     const slots = countSlots(size, changes);
     this.#options = options;
     this.#observer = observer;
-    // With small limits, each round trip carries little.
-    const roundsMs = 2 * faults.delayMeanMs * countRounds(options);
-    const loadMs = options.messages * options.intervalMaxMs + roundsMs + transferMs(options);
+    // With small protocol limits, the load needs many round trips, so allow time for them.
+    const roundTripsMs = 2 * faults.delayMeanMs * countRounds(options);
+    const loadMs = options.messages * options.intervalMaxMs + roundTripsMs + transferMs(options);
     const lastFaultMs = Math.max(faultPeriodMs, planEndMs(changes));
-    this.#settledAt = earliestEndMs(changes) * 1000;
-    this.#end = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
+    this.#earliestEndAt = earliestEndMs(changes) * 1000;
+    this.#endAt = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
       size: slots,
       faults,
       links,
       capacity: linkCapacity(options),
-      random: randomStream(options, STREAM.links),
+      random: randomStream(options, STREAMS.links),
       counts: this.#counts,
       attacker: {
-        random: randomStream(options, STREAM.attacker),
+        random: randomStream(options, STREAMS.attacker),
         makeSeal: options.makeSeal,
         onDefect: (defect) => this.#defects.push(defect),
       },
     });
     this.#traffic = this.#makeTraffic(slots);
-    const random = randomStream(options, STREAM.faults);
+    const random = randomStream(options, STREAMS.faults);
     const world = this.#makeWorld();
     this.#faultInjector = new OrderFaultInjector(
       world,
       random,
-      randomStream(options, STREAM.changes, 1),
+      randomStream(options, STREAMS.changes, 1),
     );
-    this.#ballotFaults = new BallotFaults(world, randomStream(options, STREAM.ballots));
-    const slow = this.#slow = new Set(chooseSome(size, Math.min(faults.slow, size), random));
+    this.#ballotFaults = new BallotFaults(world, randomStream(options, STREAMS.ballots));
+    const slow = this.#slowSlots = new Set(chooseSome(size, Math.min(faults.slow, size), random));
     for (let p = 0; p < size; p++) this.#addNode(p);
     const members = this.#nodes.map(({ process }) => process.group.self);
     this.#ballots.push({ kind: "founded", members });
     for (const { process } of this.#nodes) process.bootstrap(members);
     for (const p of slow) observer?.slowed(p, faultPeriodMs);
-    if (slow.size > 0) this.#calmTracker.faultStarted(0);
+    if (slow.size > 0) this.#faultFreeTracker.faultStarted(0);
     // The slots that are reserved for moves get no faults, because they are mostly empty.
-    for (const drawn of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
-      const fault = options.aims?.includes("starts") ? moveToStart(drawn) : drawn;
+    for (const drawnFault of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
+      const fault = options.aims?.includes("starts") ? moveToStart(drawnFault) : drawnFault;
       this.#schedule(fault.at, { kind: "fault", fault });
       if (fault.end !== Infinity) this.#schedule(fault.end, { kind: "recover", fault });
     }
     const plan = planChanges(
       { options, changes, slots },
-      randomStream(options, STREAM.changes),
+      randomStream(options, STREAMS.changes),
     );
     for (const [at, event] of plan) this.#schedule(at, event);
     this.#schedule(Math.round(faultPeriodMs * 1000), { kind: "heal" });
     if (changes.patienceMs !== null) {
-      this.#schedule(Math.round((lastFaultMs + QUORUM_CHECK_MS) * 1000), { kind: "review" });
+      this.#schedule(Math.round((lastFaultMs + QUORUM_CHECK_DELAY_MS) * 1000), {
+        kind: "check-quorum",
+      });
     }
-    for (let p = 0; p < size; p++) this.#scheduleTurn(p, 0);
+    for (let p = 0; p < size; p++) this.#scheduleTick(p, 0);
   }
 
   /** Returns the results so far. */
   result(): OrderSimulationResult {
-    const crashed = new Set(this.#select((node) => node.crashed));
-    const left = this.#select(({ process }) => process.group.left);
-    const unfinished = this.#select(({ crashed, isStranded, process: { group } }) =>
+    const crashed = new Set(this.#selectProcesses((node) => node.crashed));
+    const left = this.#selectProcesses(({ process }) => process.group.left);
+    const unfinished = this.#selectProcesses(({ crashed, isStranded, process: { group } }) =>
       !crashed && !group.left && (isStranded || !group.complete)
     ).map((process): UnfinishedProcess => {
       const { state, waitingFor } = this.#nodes[process]!.process.group;
@@ -182,7 +184,11 @@ export class OrderSimulation extends Simulation {
       crashed,
       stuck: this.#findStuck(crashed, unfinished),
       unfinished,
-      faults: { ...this.#counts, excluded: this.#views.excluded, views: this.#views.changes },
+      faults: {
+        ...this.#counts,
+        excluded: this.#viewTracker.excluded,
+        views: this.#viewTracker.changes,
+      },
       events: this.time.events,
       datagrams: this.#traffic.datagrams,
       bytes: this.#traffic.bytes,
@@ -194,7 +200,7 @@ export class OrderSimulation extends Simulation {
         ...findEarlyLeaves(this.#nodes),
       ],
       costs: this.#computeCosts(),
-      pace: this.#calmTracker.bounds(this.#options, this.time.now),
+      pace: this.#faultFreeTracker.bounds(this.#options, this.time.now),
       ballots: this.#ballots,
     };
   }
@@ -214,7 +220,7 @@ export class OrderSimulation extends Simulation {
   /** Creates the next process, in `slot`. */
   #addNode(slot: number): SimulatedNode {
     const number = this.#nodes.length;
-    const { patienceMs: failureTimeoutMs } = this.#changes;
+    const { patienceMs: failureTimeoutMs } = this.#membershipOptions;
     const process = new SimulatedProcess({
       ...this.#options,
       member: memberAt(slot, number),
@@ -222,14 +228,14 @@ export class OrderSimulation extends Simulation {
       patienceMs: failureTimeoutMs ?? Infinity,
       limits: overriddenLimits(this.#options),
       datagrams: this.#datagrams,
-      random: randomStream(this.#options, STREAM.workload, number),
+      random: randomStream(this.#options, STREAMS.workload, number),
       time: this.time,
       aims: this.#options.aims ?? [],
       transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
       watcher: {
         connected: (...connection) => this.#faultInjector.connected(...connection),
         viewChanged: (process, event) => this.#onViewEvent(process, event),
-        sendingBallot: (...vote) => this.#ballotFaults.intercept(node, ...vote),
+        sendingBallot: (...ballotArgs) => this.#ballotFaults.intercept(node, ...ballotArgs),
       },
       ballots: this.#ballots,
     });
@@ -237,10 +243,10 @@ export class OrderSimulation extends Simulation {
       number,
       slot,
       process,
-      isSlow: this.#slow.has(slot),
+      isSlow: this.#slowSlots.has(slot),
       crashed: false,
       isSilentCrash: false,
-      isStranded: this.#stranded.has(slot),
+      isStranded: this.#isolatedSlots.has(slot),
       ended: false,
       gone: false,
       pauses: 0,
@@ -258,7 +264,7 @@ export class OrderSimulation extends Simulation {
 
   /** Called when a process installs a view or is excluded. */
   #onViewEvent(process: ProcessId, viewEvent: ViewSyncEvent): void {
-    const isFirst = this.#views.record(process, viewEvent);
+    const isFirst = this.#viewTracker.record(process, viewEvent);
     if (isFirst && this.#options.aims?.includes("decisions")) this.#faultInjector.isolate(process);
     if (this.#observer === null || viewEvent.type !== "view" || viewEvent.number === 1) return;
     const { journal } = this.#nodes[process]!.process;
@@ -273,7 +279,7 @@ export class OrderSimulation extends Simulation {
   }
 
   /** Starts a joiner in `slot`, unless a process is running there. */
-  #start(slot: number): void {
+  #startJoiner(slot: number): void {
     if (this.#slots[slot]?.gone === false) return;
     const contacts = this.#slots.flatMap((node) =>
       node === undefined || node.slot === slot ? [] : [node.process.group.self]
@@ -281,45 +287,50 @@ export class OrderSimulation extends Simulation {
     this.#counts.started++;
     const { number, process } = this.#addNode(slot);
     process.join(contacts, this.virtualMs);
-    this.#scheduleTurn(number, this.time.now);
+    this.#scheduleTick(number, this.time.now);
   }
 
   #leave(node: SimulatedNode): void {
     if (node.gone) return;
     node.process.leave(this.virtualMs);
-    this.#scheduleTurn(node.number, this.time.now);
+    this.#scheduleTick(node.number, this.time.now);
   }
 
-  #strand(slot: number): void {
-    this.#stranded.add(slot);
+  #isolatePermanently(slot: number): void {
+    this.#isolatedSlots.add(slot);
     const node = this.#slots[slot]!;
     node.isStranded = true;
-    this.#updateEnded(node);
+    this.#updateDone(node);
   }
 
   /** The run is over when every process that can finish has finished, or when time is up. */
   protected get isOver(): boolean {
-    const haveEnded = this.#endedCount === this.#nodes.length && this.#pendingStarts === 0 &&
-      this.time.now >= this.#settledAt;
-    const isFixed = this.#changes.patienceMs === null;
-    if (haveEnded && (isFixed || this.#views.areInSameView(this.#reachable))) return true;
-    return this.time.nextDue > this.#end;
+    const areAllDone = this.#doneCount === this.#nodes.length && this.#pendingStarts === 0 &&
+      this.time.now >= this.#earliestEndAt;
+    const hasFixedMembership = this.#membershipOptions.patienceMs === null;
+    if (
+      areAllDone &&
+      (hasFixedMembership || this.#viewTracker.areInSameView(this.#reachableProcesses))
+    ) return true;
+    return this.time.nextDue > this.#endAt;
   }
 
-  get #reachable(): ProcessId[] {
-    return this.#select(isReachable);
+  get #reachableProcesses(): ProcessId[] {
+    return this.#selectProcesses(isReachable);
   }
 
   /**
    * Returns the unfinished processes that should have finished. With fixed membership, a process
-   * that waits for a crashed one is excused. Otherwise, all are excused if the quorum is lost, and
-   * a joiner is if all its contacts are gone.
+   * that waits for a crashed one is excused. Otherwise, all processes are excused if the quorum is
+   * lost, and a joiner is excused if all its contacts have exited.
    */
   #findStuck(
     crashed: ReadonlySet<ProcessId>,
     unfinished: readonly UnfinishedProcess[],
   ): readonly UnfinishedProcess[] {
-    if (this.#changes.patienceMs === null) return excludeBlockedByCrash(crashed, unfinished);
+    if (this.#membershipOptions.patienceMs === null) {
+      return excludeBlockedByCrash(crashed, unfinished);
+    }
     if (!this.#canMakeProgress) return [];
     return unfinished.filter(({ process }) =>
       isReachable(this.#nodes[process]!) && !hasNoContacts(process, this.#nodes)
@@ -327,43 +338,48 @@ export class OrderSimulation extends Simulation {
   }
 
   get #canMakeProgress(): boolean {
-    return this.#views.canMakeProgress(this.#reachable, (...member) => this.#fateOf(...member));
+    return this.#viewTracker.canMakeProgress(
+      this.#reachableProcesses,
+      (...member) => this.#getMemberStatus(...member),
+    );
   }
 
-  #fateOf({ id, incarnation }: Member, view: readonly Member[]): Fate {
+  #getMemberStatus({ id, incarnation }: Member, view: readonly Member[]): Fate {
     const node = this.#nodes[id]!;
     const { gone, isSilentCrash, isStranded, slot, process } = node;
-    if (isStranded) return "vanished";
+    if (isStranded) return "unreachable";
     if (!gone && process.group.self.incarnation === incarnation) {
-      return process.isLeaving ? "leaves" : "lives";
+      return process.isLeaving ? "leaving" : "alive";
     }
     // A later incarnation, or a new process at the same address, proves the exit by asking to join.
-    if (!this.#slots[slot]!.gone) return "ended";
+    if (!this.#slots[slot]!.gone) return "proven-dead";
     const survivors = view.map(({ id }) => this.#nodes[id]!).filter(isReachable);
     const isProven = !isSilentCrash &&
       survivors.every((other) => this.#faultInjector.shareHost(other, node));
-    return isProven ? "ended" : "vanished";
+    return isProven ? "proven-dead" : "unreachable";
   }
 
   /**
-   * Updates whether a node has ended. With fixed membership, a complete process may exit, and it
-   * does so exactly when that could hurt: while another process is unfinished. With dynamic
-   * membership it stays, because a process may still join.
+   * Updates whether a node is done. With fixed membership, a complete process may exit, and the
+   * simulator makes it exit in the worst case: while another process is unfinished. With dynamic
+   * membership it keeps running, because a process may still join.
    */
-  #updateEnded(node: SimulatedNode): void {
+  #updateDone(node: SimulatedNode): void {
     const { crashed, process: { group } } = node;
-    const isFixed = this.#changes.patienceMs === null;
-    if (isFixed && node.ended) return;
+    const hasFixedMembership = this.#membershipOptions.patienceMs === null;
+    if (hasFixedMembership && node.ended) return;
     if (group.left && !node.gone) {
       node.gone = true;
       this.#faultInjector.notifyExit(node);
     }
     if (crashed || group.left) this.#ballots.push({ kind: "ended", member: group.self });
-    const hasEnded = crashed || node.isStranded || group.left || group.complete;
-    if (hasEnded === node.ended) return;
-    node.ended = hasEnded;
-    this.#endedCount += hasEnded ? 1 : -1;
-    if (isFixed) node.gone ||= this.#nodes.some(({ process }) => !process.group.finished);
+    const isDone = crashed || node.isStranded || group.left || group.complete;
+    if (isDone === node.ended) return;
+    node.ended = isDone;
+    this.#doneCount += isDone ? 1 : -1;
+    if (hasFixedMembership) {
+      node.gone ||= this.#nodes.some(({ process }) => !process.group.finished);
+    }
   }
 
   #handle(event: ScheduledEvent): void {
@@ -373,76 +389,76 @@ export class OrderSimulation extends Simulation {
         return this.#faultInjector.inject(event.fault);
       case "recover":
         return this.#faultInjector.recover(event.fault);
-      case "reject":
+      case "add-firewall":
         return this.#faultInjector.addFirewall(event.fault);
-      case "unreject":
+      case "remove-firewall":
         return this.#faultInjector.removeFirewall(event.fault);
-      case "strand":
-        return this.#strand(event.process);
-      case "death":
+      case "isolate":
+        return this.#isolatePermanently(event.process);
+      case "exit":
       case "refusal":
         return this.#faultInjector.deliverRefusal(event);
       case "leave":
         return this.#leave(this.#nodes[event.process]!);
       case "start":
         this.#pendingStarts--;
-        return this.#start(event.process);
+        return this.#startJoiner(event.process);
       case "heal":
         return this.#heal();
-      case "review":
-        if (this.#pendingStarts === 0 && !this.#canMakeProgress) this.#end = this.time.now;
+      case "check-quorum":
+        if (this.#pendingStarts === 0 && !this.#canMakeProgress) this.#endAt = this.time.now;
         return;
     }
   }
 
   #heal(): void {
     this.#observer?.healed(this.virtualMs);
-    if (this.#slow.size > 0) this.#calmTracker.faultEnded(this.time.now);
+    if (this.#slowSlots.size > 0) this.#faultFreeTracker.faultEnded(this.time.now);
     this.#network.heal();
     this.#faultInjector.notifyExits();
   }
 
-  // --- turns
+  // --- ticks
 
-  #scheduleTurn(p: ProcessId, at: Micros): void {
+  #scheduleTick(p: ProcessId, at: Micros): void {
     const node = this.#nodes[p]!;
     if (at > this.time.now) {
       if (at >= node.wakesAt) return; // The earlier timer will reschedule.
       node.wakesAt = at;
-      this.time.atMicros(at, () => this.#wake(p));
+      this.time.atMicros(at, () => this.#onTimer(p));
     } else if (!node.isDue) {
       node.isDue = true;
       this.time.defer(() => {
-        traceEvent(this.time, "turn", p);
+        traceEvent(this.time, "tick", p);
         node.isDue = false;
-        this.#runTurn(p);
+        this.#runTick(p);
       });
     }
   }
 
   /** Called when a process's timer fires. */
-  #wake(p: ProcessId): void {
-    traceEvent(this.time, "turn", p);
+  #onTimer(p: ProcessId): void {
+    traceEvent(this.time, "tick", p);
     const node = this.#nodes[p]!;
     if (node.wakesAt !== this.time.now) return; // An earlier timer has replaced this one.
     node.wakesAt = Infinity;
-    this.#runTurn(p);
+    this.#runTick(p);
   }
 
-  /** Schedules a turn at the process's deadline, but not before `earliest`. */
-  #scheduleTurnAtDeadline(p: ProcessId, earliest: Micros): void {
+  /** Schedules a tick at the process's deadline, but not before `earliest`. */
+  #scheduleTickAtDeadline(p: ProcessId, earliest: Micros): void {
     const { deadline } = this.#nodes[p]!.process;
-    this.#scheduleTurn(p, Math.max(earliest, Math.ceil(deadline * 1000)));
+    this.#scheduleTick(p, Math.max(earliest, Math.ceil(deadline * 1000)));
   }
 
-  /** Called after a process has received a datagram. Most are heartbeats, which need no turn. */
+  /** Called after a process has received a datagram. Most are heartbeats, which need no tick. */
   #onReceived(p: ProcessId): void {
-    if (this.#nodes[p]!.process.group.left) this.#scheduleTurn(p, this.time.now);
-    else this.#scheduleTurnAtDeadline(p, this.time.now);
+    if (this.#nodes[p]!.process.group.left) this.#scheduleTick(p, this.time.now);
+    else this.#scheduleTickAtDeadline(p, this.time.now);
   }
 
-  /** Runs one turn as a host would: delivers, multicasts the messages that are due, and ticks. */
-  #runTurn(p: ProcessId): void {
+  /** Runs one step as a host would: delivers, multicasts the messages that are due, and ticks. */
+  #runTick(p: ProcessId): void {
     const node = this.#nodes[p]!;
     if (node.gone || node.pauses > 0) return;
     const { nowMs } = this.time;
@@ -450,8 +466,8 @@ export class OrderSimulation extends Simulation {
     const isDue = process.group.deadline <= nowMs;
     if (isDue) process.advance(nowMs);
     if (process.multicastDue(nowMs) || isDue) process.tick(nowMs);
-    this.#updateEnded(node);
-    this.#scheduleTurnAtDeadline(p, this.time.now + 1);
+    this.#updateDone(node);
+    this.#scheduleTickAtDeadline(p, this.time.now + 1);
   }
 
   // --- datagrams and faults
@@ -462,7 +478,7 @@ export class OrderSimulation extends Simulation {
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      calmTracker: this.#calmTracker,
+      calmTracker: this.#faultFreeTracker,
       time: this.time,
       slots: this.#slots,
       onReceived: (p: ProcessId) => this.#onReceived(p),
@@ -473,24 +489,24 @@ export class OrderSimulation extends Simulation {
   #makeWorld(): FaultWorld {
     return {
       options: this.#options,
-      changes: this.#changes,
+      changes: this.#membershipOptions,
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      calmTracker: this.#calmTracker,
+      calmTracker: this.#faultFreeTracker,
       nodes: this.#nodes,
       slots: this.#slots,
       time: this.time,
       traffic: this.#traffic,
       schedule: (at, event) => this.#schedule(at, event),
-      scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTurn(p, at),
-      updateEnded: (node: SimulatedNode) => this.#updateEnded(node),
+      scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTick(p, at),
+      updateEnded: (node: SimulatedNode) => this.#updateDone(node),
     };
   }
 
   // --- helpers
 
-  #select(condition: (node: SimulatedNode) => boolean): ProcessId[] {
+  #selectProcesses(condition: (node: SimulatedNode) => boolean): ProcessId[] {
     return this.#nodes.flatMap((node, p) => condition(node) ? [p] : []);
   }
 

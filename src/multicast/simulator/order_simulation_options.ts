@@ -139,7 +139,7 @@ const CAPACITY_KNOBS = {
 } satisfies KnobsFor<Capacity>;
 
 /** The faults that can change the membership. */
-const CHANGE_KNOBS = {
+const MEMBERSHIP_KNOBS = {
   partitions: {
     ...PARTITION_KNOBS.partitions,
     kind: count(0, 250),
@@ -256,7 +256,7 @@ export const ORDER_FAULT_KNOBS = {
   ...DELIVERY_KNOBS,
   ...DISORDER_KNOBS,
   ...CAPACITY_KNOBS,
-  ...CHANGE_KNOBS,
+  ...MEMBERSHIP_KNOBS,
   slow: PROCESS_KNOBS.slow,
   slowMs: PROCESS_KNOBS.slowMs,
   bufferBytes: PROCESS_KNOBS.bufferBytes,
@@ -287,19 +287,19 @@ export const ORDER_FAULT_KNOBS = {
 };
 
 /** The failure timeout and the membership faults that only this simulator has. */
-export type MembershipChanges = SettingValues<typeof CHANGE_KNOBS>;
+export type MembershipChanges = SettingValues<typeof MEMBERSHIP_KNOBS>;
 
 export type FaultPlans = Required<SettingValues<typeof PLAN_KNOBS>>;
 
 export const NO_PLANS: FaultPlans = { crashPlan: [], restartPlan: [], stopPlan: [], cutPlan: [] };
 
-/** A group that excludes silent members. */
-export const DEFAULT_CHANGES: MembershipChanges = settingDefaults(CHANGE_KNOBS);
+/** The defaults for a group that excludes silent members. */
+export const DEFAULT_CHANGES: MembershipChanges = settingDefaults(MEMBERSHIP_KNOBS);
 
-/** A group with fixed membership. */
+/** The options of a group with fixed membership. */
 export const NO_CHANGES: MembershipChanges = { ...DEFAULT_CHANGES, patienceMs: null };
 
-/** The options of a run. Omitted changes are taken from `NO_CHANGES`. */
+/** The options of a run. Omitted membership options are taken from `FIXED_MEMBERSHIP`. */
 export interface OrderSimulationOptions
   extends
     SettingValues<typeof LOAD_KNOBS>,
@@ -315,16 +315,16 @@ export interface OrderSimulationOptions
   readonly links: SimulatedLinks | null;
   /** Creates the protocol, or a variant of it. */
   readonly makeGroup?: MakeGroup;
-  /** Creates the datagram authentication, or a variant of it. */
+  /** Creates the datagram cipher, or a variant of it. */
   readonly makeSeal?: MakeSeal | undefined;
 }
 
 /** The default size of the queue of a link with a rate. */
-const QUEUE_BYTES = 64 * 1024;
+const DEFAULT_QUEUE_BYTES = 64 * 1024;
 
 /** Returns the capacity of a run's links; undefined if it is unlimited. */
 export function linkCapacity(
-  { bytesPerSecond, queueBytes = QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<Capacity>,
+  { bytesPerSecond, queueBytes = DEFAULT_QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<Capacity>,
 ): Capacity | undefined {
   if (bytesPerSecond === undefined && mtuBytes === undefined) return undefined;
   return {
@@ -343,8 +343,8 @@ export function overriddenLimits(run: Partial<GroupLimits>): Partial<GroupLimits
 /** Returns the run with the protocol's default limits, and without an MTU. */
 export function withoutLimits(run: OrderSimulationOptions): OrderSimulationOptions {
   const isLimit = (name: string) => name in GROUP_LIMITS || name === "mtuBytes";
-  const others = Object.entries(run).filter(([name]) => !isLimit(name));
-  return Object.fromEntries(others) as unknown as OrderSimulationOptions;
+  const otherOptions = Object.entries(run).filter(([name]) => !isLimit(name));
+  return Object.fromEntries(otherOptions) as unknown as OrderSimulationOptions;
 }
 
 /** The number of faults and membership changes that occurred in a run. */

@@ -18,11 +18,11 @@ import {
 } from "./order_simulation_options.ts";
 import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";
 
-/** Distinct from the streams that the run itself uses. */
-const STREAM = 4;
-const CHANGES_STREAM = 6;
+/** The PRNG streams for drawing options; distinct from those that the run uses. */
+const OPTIONS_STREAM = 4;
+const MEMBERSHIP_STREAM = 6;
 const CAPACITY_STREAM = 7;
-const CONTEST_STREAM = 10;
+const CONTENTION_STREAM = 10;
 
 /**
  * The share of each kind of trivial run: with a single process, without messages, or with a perfect
@@ -37,7 +37,7 @@ const TRIVIAL_SHARE = 0.003;
 const FIXED_MEMBERSHIP_SHARE = 0.3;
 
 /** The share of the runs with changing membership whose faults target view changes. */
-const CONTESTED_SHARE = 0.25;
+const CONTENDED_SHARE = 0.25;
 
 /** Enough for each process to have its own host. */
 const MAX_HOSTS = 100;
@@ -45,25 +45,28 @@ const MAX_HOSTS = 100;
 /** IPv6's minimum, Ethernet, and the jumbo frames of many clouds. */
 const MTUS = [1280, 1500, 9000];
 
-/** The share of runs that use one of the fixed `TRACKS`, whose costs are comparable across runs. */
-const TRACK_SHARE = 0.2;
+/**
+ * The share of runs that use one of the fixed `COST_SCENARIOS`, whose costs are comparable across
+ * runs.
+ */
+const SCENARIO_SHARE = 0.2;
 
 /**
  * Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can state them exactly.
  */
 export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions {
-  const random = new Random([seed, STREAM]);
-  if (random.chance(TRACK_SHARE)) {
-    const track = TRACKS[TRACK_NAMES[random.below(TRACK_NAMES.length)]!];
-    return { seed, order, ...track, ...NO_CHANGES };
+  const random = new Random([seed, OPTIONS_STREAM]);
+  if (random.chance(SCENARIO_SHARE)) {
+    const scenario = TRACKS[TRACK_NAMES[random.below(TRACK_NAMES.length)]!];
+    return { seed, order, ...scenario, ...NO_CHANGES };
   }
-  const processes = drawProcesses(random);
+  const processes = drawProcessCount(random);
   const load = drawLoad(random, processes);
   const limits = load.messages < 1000 && random.chance(0.5) ? drawLimits(random, load) : {};
   // In long runs, some links are cut until the protocol has almost timed out.
   const isLong = random.chance(0.05);
-  const aims = drawAims(random, isLong);
+  const aims = drawFaultTargets(random, isLong);
   const loadMs = load.messages * load.intervalMaxMs / 2;
   const periodMs = isLong
     ? roundToThousandths(random.between(10_000, 90_000))
@@ -84,15 +87,18 @@ export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions
     livenessMs: LIVENESS_MS,
     ...NO_CHANGES,
   };
-  const changeRandom = new Random([seed, CHANGES_STREAM]);
-  const changed = changeRandom.chance(FIXED_MEMBERSHIP_SHARE)
+  const membershipRandom = new Random([seed, MEMBERSHIP_STREAM]);
+  const runWithMembership = membershipRandom.chance(FIXED_MEMBERSHIP_SHARE)
     ? run
-    : withChanges(run, changeRandom);
-  const contestRandom = new Random([seed, CONTEST_STREAM]);
-  if (changed !== run && contestRandom.chance(CONTESTED_SHARE)) {
-    return withContestedViews(changed, contestRandom);
+    : withDynamicMembership(run, membershipRandom);
+  const contentionRandom = new Random([seed, CONTENTION_STREAM]);
+  if (runWithMembership !== run && contentionRandom.chance(CONTENDED_SHARE)) {
+    return withContendedViewChanges(runWithMembership, contentionRandom);
   }
-  return { ...changed, ...drawCapacity(changed, new Random([seed, CAPACITY_STREAM])) };
+  return {
+    ...runWithMembership,
+    ...drawCapacity(runWithMembership, new Random([seed, CAPACITY_STREAM])),
+  };
 }
 
 /** Draws a limited rate or MTU for some runs. */
@@ -117,35 +123,38 @@ function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<Capa
 
 /**
  * Returns the run with joins, leaves and failure detection. Sometimes the failure timeout is so
- * short that nearly every process is suspected occasionally. Long runs avoid that, because most of
- * their datagrams would be heartbeats.
+ * short that nearly every process is suspected occasionally. Long runs avoid short timeouts,
+ * because most of their datagrams would be heartbeats.
  */
-function withChanges(run: OrderSimulationOptions, random: Random): OrderSimulationOptions {
-  const isOn = (rate: number) => random.chance(rate);
-  const drawnMs = random.between(100, isOn(0.5) ? 500 : 1500);
-  const failureTimeoutMs = roundToThousandths(Math.max(drawnMs, run.faultPeriodMs / 60));
-  const crashes = isOn(0.5) ? 1 + random.below(2) : 0;
+function withDynamicMembership(
+  run: OrderSimulationOptions,
+  random: Random,
+): OrderSimulationOptions {
+  const chance = (rate: number) => random.chance(rate);
+  const drawnTimeoutMs = random.between(100, chance(0.5) ? 500 : 1500);
+  const failureTimeoutMs = roundToThousandths(Math.max(drawnTimeoutMs, run.faultPeriodMs / 60));
+  const crashes = chance(0.5) ? 1 + random.below(2) : 0;
   // Half of the runs last long enough for several view changes, and multicast throughout.
-  const isSteady = isOn(0.5);
+  const isSteady = chance(0.5);
   const periodMs = isSteady
     ? Math.max(run.faultPeriodMs, roundToThousandths(failureTimeoutMs * random.between(3, 10)))
     : run.faultPeriodMs;
-  const aims: readonly Aim[] = [...run.aims ?? [], ...isOn(0.3) ? ["decisions"] as const : []];
+  const aims: readonly Aim[] = [...run.aims ?? [], ...chance(0.3) ? ["decisions"] as const : []];
   return {
     ...run,
     ...(isSteady ? { intervalMaxMs: spreadIntervalMs(run.messages, periodMs) } : {}),
     ...(aims.length > 0 ? { aims: [...new Set(aims)] } : {}),
     patienceMs: failureTimeoutMs,
-    restarts: isOn(0.6) ? crashes : 0,
+    restarts: chance(0.6) ? crashes : 0,
     restartMaxMs: roundToThousandths(random.between(0, 3000)),
-    silentRate: isOn(0.5) ? 0.5 : 0,
-    joins: isOn(0.25) ? 1 + random.below(2) : 0,
-    leaves: isOn(0.15) ? 1 : 0,
-    linkCuts: isOn(0.2) ? 1 + random.below(2) : 0,
-    hosts: isOn(0.4) ? 1 : isOn(0.3) ? 2 : MAX_HOSTS,
-    moveRate: isOn(0.4) ? 0.5 : 0,
-    firewalls: isOn(0.25) ? 1 + random.below(2) : 0,
-    oneWayFaults: isOn(0.1) ? 1 : 0,
+    silentRate: chance(0.5) ? 0.5 : 0,
+    joins: chance(0.25) ? 1 + random.below(2) : 0,
+    leaves: chance(0.15) ? 1 : 0,
+    linkCuts: chance(0.2) ? 1 + random.below(2) : 0,
+    hosts: chance(0.4) ? 1 : chance(0.3) ? 2 : MAX_HOSTS,
+    moveRate: chance(0.4) ? 0.5 : 0,
+    firewalls: chance(0.25) ? 1 + random.below(2) : 0,
+    oneWayFaults: chance(0.1) ? 1 : 0,
     faults: { ...run.faults, crashes },
     faultPeriodMs: periodMs,
   };
@@ -155,7 +164,10 @@ function withChanges(run: OrderSimulationOptions, random: Random): OrderSimulati
  * Returns a run of a small group with little load and many view changes, each of which takes
  * several ballots.
  */
-function withContestedViews(run: OrderSimulationOptions, random: Random): OrderSimulationOptions {
+function withContendedViewChanges(
+  run: OrderSimulationOptions,
+  random: Random,
+): OrderSimulationOptions {
   const failureTimeoutMs = roundToThousandths(random.between(150, 500));
   const periodMs = roundToThousandths(failureTimeoutMs * random.between(10, 30));
   const messages = 5 + random.below(15);
@@ -189,7 +201,7 @@ function spreadIntervalMs(messages: number, periodMs: Millis): Millis {
   return roundToThousandths(1.5 * periodMs / Math.max(1, messages));
 }
 
-function drawProcesses(random: Random): number {
+function drawProcessCount(random: Random): number {
   if (random.chance(TRIVIAL_SHARE)) return 1;
   if (random.chance(0.02)) return 9 + random.below(8);
   return 2 + random.below(random.chance(0.15) ? 7 : 4);
@@ -203,11 +215,13 @@ function drawLoad(random: Random, processes: number) {
     ? random.below(random.chance(0.5) ? 5000 : 1000)
     : random.below(64);
   const maxDatagramBytes = random.chance(0.3) ? 200 + random.below(400) : 1400;
-  const wanted = isLong ? 3000 : 1 + random.below(isBurst ? 150 : 25);
+  const desiredMessages = isLong ? 3000 : 1 + random.below(isBurst ? 150 : 25);
   const copies = fragmentCount(payloadBytes, maxDatagramBytes) * processes * (processes - 1);
-  const max = Math.ceil((isLong ? 6000 : random.chance(0.05) ? 2000 : 300) / Math.max(1, copies));
+  const maxMessages = Math.ceil(
+    (isLong ? 6000 : random.chance(0.05) ? 2000 : 300) / Math.max(1, copies),
+  );
   return {
-    messages: random.chance(TRIVIAL_SHARE) ? 0 : Math.min(wanted, max),
+    messages: random.chance(TRIVIAL_SHARE) ? 0 : Math.min(desiredMessages, maxMessages),
     intervalMinMs: 0,
     intervalMaxMs: isBurst ? 0 : roundToThousandths(random.between(0, isLong ? 5 : 200)),
     payloadBytes,
@@ -225,77 +239,77 @@ function drawLimits(
   random: Random,
   { messages, payloadBytes, maxDatagramBytes }: ReturnType<typeof drawLoad>,
 ): Partial<GroupLimits> {
-  const isOn = () => random.chance(0.5);
-  const power = (max: number) => 2 ** (2 + random.below(max - 1));
+  const chance = () => random.chance(0.5);
+  const drawPowerOfTwo = (max: number) => 2 ** (2 + random.below(max - 1));
   // One message may fill half of the hold-back queue.
   const fragments = 2 ** Math.ceil(Math.log2(fragmentCount(payloadBytes, maxDatagramBytes)));
   // A window is half of the buffer, so sending the load takes several windows.
   const loadBytes = messages * (payloadBytes + 16);
   const bufferBytes = Math.round(2 * loadBytes / (2 + random.below(8)));
   return {
-    ...(isOn() ? { holdbackLimit: Math.max(2 * fragments, power(3)) } : {}),
-    ...(isOn() ? { reorderLimit: power(5) } : {}),
-    ...(isOn() ? { sharedBufferBytes: Math.min(8192, Math.max(1024, bufferBytes)) } : {}),
-    ...(isOn() ? { gapLimit: 1 + random.below(4) } : {}),
-    ...(isOn() ? { positionLimit: 1 + random.below(2) } : {}),
-    ...(isOn() ? { dedupWindow: 2 * power(6) } : {}),
+    ...(chance() ? { holdbackLimit: Math.max(2 * fragments, drawPowerOfTwo(3)) } : {}),
+    ...(chance() ? { reorderLimit: drawPowerOfTwo(5) } : {}),
+    ...(chance() ? { sharedBufferBytes: Math.min(8192, Math.max(1024, bufferBytes)) } : {}),
+    ...(chance() ? { gapLimit: 1 + random.below(4) } : {}),
+    ...(chance() ? { positionLimit: 1 + random.below(2) } : {}),
+    ...(chance() ? { dedupWindow: 2 * drawPowerOfTwo(6) } : {}),
   };
 }
 
 /** Draws the targets of faults. In half of the long runs, processes or links start late. */
-function drawAims(random: Random, isLong: boolean): Aim[] {
+function drawFaultTargets(random: Random, isLong: boolean): Aim[] {
   if (isLong && random.chance(0.5)) return ["starts"];
   if (!random.chance(0.25)) return [];
   const count = 1 + random.below(2);
-  const drawn = Array.from({ length: count }, () => AIMS[random.below(AIMS.length)]!);
-  return [...new Set(drawn)];
+  const targets = Array.from({ length: count }, () => AIMS[random.below(AIMS.length)]!);
+  return [...new Set(targets)];
 }
 
 /**
- * Draws the faults. A third of the runs have only loss, duplication and delay, which shows how long
- * their repair takes.
+ * Draws the faults. A third of the runs have only loss, duplication and delay, to show how long
+ * loss recovery takes.
  *
- * @param longMs How long the faults of a long run last; null for a short run.
+ * @param longPeriodMs How long the faults of a long run last; null for a short run.
  */
 function drawFaults(
   seed: number,
   random: Random,
-  isAimed: boolean,
-  longMs: Millis | null,
+  hasFaultTargets: boolean,
+  longPeriodMs: Millis | null,
 ): Faults {
-  const isOn = () => random.chance(0.6);
-  const isNetworkOnly = !isAimed && longMs === null && random.chance(0.35);
-  const longestMs = longMs ?? 2000;
-  const times = (max: number) => !isNetworkOnly && isOn() ? 1 + random.below(max) : 0;
-  const share = (max: number) => isOn() ? roundToThousandths(random.between(0, max)) : 0;
-  const delayMinMs = isOn() ? roundToThousandths(random.between(0, 30)) : 1;
+  const chance = () => random.chance(0.6);
+  const isNetworkOnly = !hasFaultTargets && longPeriodMs === null && random.chance(0.35);
+  const maxDurationMs = longPeriodMs ?? 2000;
+  const drawCount = (max: number) => !isNetworkOnly && chance() ? 1 + random.below(max) : 0;
+  const drawRate = (max: number) => chance() ? roundToThousandths(random.between(0, max)) : 0;
+  const delayMinMs = chance() ? roundToThousandths(random.between(0, 30)) : 1;
   const faults: Faults = {
     delayMinMs,
-    delayMeanMs: isOn()
+    delayMeanMs: chance()
       ? Math.max(delayMinMs, roundToThousandths(random.between(30, 100)))
       : delayMinMs,
-    lossRate: share(0.3),
-    duplicateRate: share(0.5),
-    reorderRate: share(0.3),
+    lossRate: drawRate(0.3),
+    duplicateRate: drawRate(0.5),
+    reorderRate: drawRate(0.3),
     strangerRate: drawAttackerRate(seed),
-    clogs: times(4),
-    clogMaxMs: Math.max(longestMs, 5000),
-    partitions: longMs === null ? times(3) : 1 + random.below(3),
-    partitionMaxMs: longestMs,
+    clogs: drawCount(4),
+    clogMaxMs: Math.max(maxDurationMs, 5000),
+    partitions: longPeriodMs === null ? drawCount(3) : 1 + random.below(3),
+    partitionMaxMs: maxDurationMs,
     partitionModes: PARTITION_MODES,
-    pauses: times(3),
-    pauseMaxMs: longestMs,
+    pauses: drawCount(3),
+    pauseMaxMs: maxDurationMs,
     crashes: !isNetworkOnly && random.chance(0.12) ? 1 : 0,
     slow: !isNetworkOnly && random.chance(0.25) ? 1 : 0,
     slowMs: roundToThousandths(random.between(0, 3)),
     bufferBytes: 2000 + random.below(60_000),
   };
-  if (!isPerfect(faults) || isAimed || random.chance(TRIVIAL_SHARE)) return faults;
+  if (!isFaultFree(faults) || hasFaultTargets || random.chance(TRIVIAL_SHARE)) return faults;
   return { ...faults, lossRate: roundToThousandths(random.between(0.05, 0.3)) };
 }
 
 /** Returns whether every datagram arrives promptly. */
-function isPerfect({ lossRate, clogs, partitions, pauses, crashes, slow }: Faults): boolean {
+function isFaultFree({ lossRate, clogs, partitions, pauses, crashes, slow }: Faults): boolean {
   return lossRate === 0 && clogs + partitions + pauses + crashes + slow === 0;
 }
 

@@ -1,15 +1,16 @@
 /**
- * Tracks: fixed scenarios whose runs differ only in their seed, so that their costs are comparable.
- * They reveal a protocol that has become slower or sends more, even if it violates no bound.
+ * Cost scenarios: fixed runs that differ only in their seed, so that their costs are comparable.
+ * They reveal a protocol that has become slower or sends more, even if it violates no bound. Their
+ * names are part of the cost names.
  */
 
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
 import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
-/** The options that a track fixes. */
-type Track = Omit<OrderSimulationOptions, "seed" | "order" | "makeGroup" | "draws">;
+/** The options that a scenario fixes. */
+type CostScenario = Omit<OrderSimulationOptions, "seed" | "order" | "makeGroup" | "draws">;
 
-const BASE = {
+const BASE_OPTIONS = {
   processes: 3,
   payloadBytes: 50,
   maxDatagramBytes: 1400,
@@ -18,62 +19,68 @@ const BASE = {
   livenessMs: 60_000,
 } as const;
 
-const LOSSY = { ...NO_FAULTS, delayMinMs: 20, delayMeanMs: 20 };
+const BASE_FAULTS = { ...NO_FAULTS, delayMinMs: 20, delayMeanMs: 20 };
 
 export const TRACKS = {
   /** No later message reveals a gap, so only timeouts and probes repair a loss. */
   sparse: {
-    ...BASE,
+    ...BASE_OPTIONS,
     messages: 30,
     intervalMinMs: 2000,
     intervalMaxMs: 3000,
-    faults: { ...LOSSY, lossRate: 0.4 },
+    faults: { ...BASE_FAULTS, lossRate: 0.4 },
     faultPeriodMs: 100_000,
   },
   /** Messages are sent faster than acknowledgements return. */
   dense: {
-    ...BASE,
+    ...BASE_OPTIONS,
     messages: 80,
     intervalMinMs: 0,
     intervalMaxMs: 10,
-    faults: { ...LOSSY, delayMeanMs: 25, lossRate: 0.1, duplicateRate: 0.1, reorderRate: 0.1 },
+    faults: {
+      ...BASE_FAULTS,
+      delayMeanMs: 25,
+      lossRate: 0.1,
+      duplicateRate: 0.1,
+      reorderRate: 0.1,
+    },
   },
   /** A long path, for which the initial windows are too small. */
   bulk: {
-    ...BASE,
+    ...BASE_OPTIONS,
     messages: 80,
     intervalMinMs: 0,
     intervalMaxMs: 0,
     payloadBytes: 1000,
     sharedBufferBytes: 8192,
-    faults: { ...LOSSY, delayMinMs: 50, delayMeanMs: 50, lossRate: 0.01 },
+    faults: { ...BASE_FAULTS, delayMinMs: 50, delayMeanMs: 50, lossRate: 0.01 },
   },
   /** Processes and links stall occasionally, which must not distort the round-trip estimates. */
   shaken: {
-    ...BASE,
+    ...BASE_OPTIONS,
     messages: 30,
     intervalMinMs: 100,
     intervalMaxMs: 150,
-    faults: { ...LOSSY, lossRate: 0.1, clogs: 3, clogMaxMs: 500, pauses: 3, pauseMaxMs: 500 },
+    faults: { ...BASE_FAULTS, lossRate: 0.1, clogs: 3, clogMaxMs: 500, pauses: 3, pauseMaxMs: 500 },
     faultPeriodMs: 2000,
   },
-} as const satisfies Record<string, Track>;
+} as const satisfies Record<string, CostScenario>;
 
 export type TrackName = keyof typeof TRACKS;
 
 export const TRACK_NAMES = Object.keys(TRACKS) as TrackName[];
 
-/** Returns the track that a run is on, or null. */
+/** Returns the scenario that a run matches, or null. */
 export function findTrack(run: OrderSimulationOptions): TrackName | null {
-  // Most runs already differ in the first few settings.
+  // `every` exits early, because most runs already differ in the first few settings.
   const settings = listSettings(run);
   return TRACK_NAMES.find((name) =>
-    SETTINGS.get(name)!.every((setting, i) => Object.is(setting, settings[i]))
+    SCENARIO_SETTINGS.get(name)!.every((setting, i) => Object.is(setting, settings[i]))
   ) ?? null;
 }
 
-/** Lists the settings that define a track, in a fixed order. */
-function listSettings(run: Track): unknown[] {
+/** Lists the settings that define a scenario, in a fixed order. */
+function listSettings(run: CostScenario): unknown[] {
   const { processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, faults } = run;
   const { sharedBufferBytes, faultPeriodMs, aims } = run;
   return [
@@ -103,4 +110,4 @@ function listSettings(run: Track): unknown[] {
   ];
 }
 
-const SETTINGS = new Map(TRACK_NAMES.map((name) => [name, listSettings(TRACKS[name])]));
+const SCENARIO_SETTINGS = new Map(TRACK_NAMES.map((name) => [name, listSettings(TRACKS[name])]));

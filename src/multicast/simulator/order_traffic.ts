@@ -50,21 +50,21 @@ export class OrderTraffic {
   }
 
   /** Sends a datagram to slot `to`. Targeted datagrams have a higher loss rate. */
-  send(sender: SimulatedNode, to: number, bytes: Uint8Array, isTarget: boolean): void {
+  send(sender: SimulatedNode, to: number, sentBytes: Uint8Array, isTargeted: boolean): void {
     const { network, calmTracker, observer, slots, time: { now } } = this.#world;
     const from = sender.slot;
     const sequence = this.#arrivals.sent();
-    this.bytes += bytes.length;
+    this.bytes += sentBytes.length;
     const outcome = network.transmit(
       from,
       to,
       now,
       (at, isDuplicate) => {
         calmTracker.recordDelay(at - now);
-        this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
+        this.arriveAt(at, { from, to, sequence, isDuplicate, bytes: sentBytes });
       },
-      isTarget ? TARGETED_LOSS_RATE : 0,
-      bytes.length + HEADER_BYTES,
+      isTargeted ? TARGETED_LOSS_RATE : 0,
+      sentBytes.length + HEADER_BYTES,
     );
     if (outcome === "lost" || outcome === "cut") calmTracker.recordFault(now);
     if (observer === null) return;
@@ -73,7 +73,7 @@ export class OrderTraffic {
       number: sequence,
       from: sender.number,
       to: receiver,
-      bytes,
+      bytes: sentBytes,
       outcome,
     };
     observer.sent(datagram, now / 1000);
@@ -84,21 +84,21 @@ export class OrderTraffic {
   }
 
   #arrive(packet: Packet): void {
-    const { to, from, sequence, bytes } = packet;
+    const { to, from, sequence, bytes: sentBytes } = packet;
     const { slots, counts, time, options } = this.#world;
     traceEvent(time, "arrive", to);
     const node = slots[to]!;
     if (node.gone) return this.drop(packet);
     if (this.#arrivals.isOvertaken(sequence, from, to)) counts.reordered++;
-    time.note(bytes.length);
+    time.note(sentBytes.length);
     if (node.isSlow && time.now < options.faultPeriodMs * 1000) this.#bufferForSlow(node, packet);
     else if (node.pauses > 0) this.#bufferForPaused(node, packet);
     else this.deliver(packet);
   }
 
-  /** Called when a slow receiver gets to a buffered packet. */
-  #serve(packet: Packet): void {
-    traceEvent(this.#world.time, "served", packet.to);
+  /** Called when a slow receiver is ready to handle a buffered packet. */
+  #handleBuffered(packet: Packet): void {
+    traceEvent(this.#world.time, "dequeue", packet.to);
     const node = this.#world.slots[packet.to]!;
     // The packet may have been buffered by an earlier process in this slot.
     node.waitingBytes = Math.max(0, node.waitingBytes - packet.bytes.length);
@@ -112,35 +112,35 @@ export class OrderTraffic {
     const { slots, onReceived, time } = this.#world;
     const { process, number } = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
-    const bytes = packet.bytes;
-    const answer = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
-    if (answer !== null) return this.send(slots[packet.to]!, packet.from, answer, false);
-    process.receive(bytes, time.nowMs);
+    const sentBytes = packet.bytes;
+    const reply = sentBytes[0] === PROBE_FIRST_BYTE ? answerProbe(sentBytes) : null;
+    if (reply !== null) return this.send(slots[packet.to]!, packet.from, reply, false);
+    process.receive(sentBytes, time.nowMs);
     onReceived(number);
   }
 
-  /** Drops a packet whose receiver is gone. */
+  /** Drops a packet whose receiver has exited. */
   drop(packet: Packet): void {
     this.#reportOutcome(packet, "unheard");
   }
 
   /** Buffers a packet until the slow receiver has handled the earlier ones. */
   #bufferForSlow(node: SimulatedNode, packet: Packet): void {
-    if (!this.#reserve(node, packet)) return;
+    if (!this.#reserveBuffer(node, packet)) return;
     const { time, options: { faults: { slowMs } } } = this.#world;
     node.busyUntil = Math.max(time.now, node.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
-    time.atMicros(node.busyUntil, () => this.#serve(packet));
+    time.atMicros(node.busyUntil, () => this.#handleBuffered(packet));
   }
 
   /** Buffers a packet for a paused process, as the kernel would. */
   #bufferForPaused(node: SimulatedNode, packet: Packet): void {
-    if (this.#reserve(node, packet)) node.waiting.push(packet);
+    if (this.#reserveBuffer(node, packet)) node.waiting.push(packet);
   }
 
   /**
    * Reserves buffer space for a packet. Returns false, and counts the loss, if the buffer is full.
    */
-  #reserve(node: SimulatedNode, packet: Packet): boolean {
+  #reserveBuffer(node: SimulatedNode, packet: Packet): boolean {
     const { options, counts, calmTracker, time } = this.#world;
     const length = packet.bytes.length;
     if (node.waitingBytes + length <= options.faults.bufferBytes) {
@@ -153,8 +153,7 @@ export class OrderTraffic {
     return false;
   }
 
-  /** Reports a packet's outcome to the observer. */
-  #reportOutcome({ sequence, isDuplicate }: Packet, fate: CopyOutcome): void {
-    this.#world.observer?.settled(sequence, isDuplicate, fate, this.#world.time.nowMs);
+  #reportOutcome({ sequence, isDuplicate }: Packet, outcome: CopyOutcome): void {
+    this.#world.observer?.settled(sequence, isDuplicate, outcome, this.#world.time.nowMs);
   }
 }

@@ -9,9 +9,9 @@ import type { GroupLimits } from "../protocol/limits.ts";
 import type { MakeProcess } from "./path_options.ts";
 
 export interface PathBug {
-  /** The value of `--bug`. */
+  /** The value of `--bug`, which is part of the command-line interface. */
   readonly name: string;
-  /** One sentence without a full stop: the bug and its effect. */
+  /** Describes the bug and its effect in one sentence, without a final period. */
   readonly explanation: string;
   /** The property that the bug violates. */
   readonly caughtBy: string;
@@ -30,8 +30,8 @@ const BUGS: readonly PathBug[] = [
   {
     name: "buffer-overrated",
     explanation:
-      "a process assumes that only buffers of 64 MiB lie between it and the others, so it keeps " +
-      "at least that much in flight and fills every queue",
+      "a process assumes that the network path can buffer 64 MiB, so it keeps at least that much " +
+      "in flight and fills every queue",
     caughtBy: "queue",
     makeProcess: (options, outbox) =>
       withLimits({ sharedBufferBytes: 128 * 1024 * 1024 })({ ...options, isLocal: true }, outbox),

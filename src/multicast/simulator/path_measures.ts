@@ -1,4 +1,4 @@
-/** Computes the throughput and queueing statistics of a simulated path. */
+/** Computes the throughput and queueing statistics of a simulated network path. */
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis } from "../../base/process.ts";
@@ -7,11 +7,11 @@ import type { FaultCounts } from "../../simulation/simulator/faults.ts";
 import { type FlowMeter, goodput } from "./flow_meter.ts";
 import type { PathCounts, PathMeasures, PathOptions, PathSecond } from "./path_options.ts";
 
-/** The steady state begins after this share of the time before the cut. */
+/** The steady state starts after this share of the load's duration. */
 const WARM_UP_SHARE = 1 / 4;
 
-/** A rate counts as reached at this share of it. */
-const REACHED_SHARE = 0.8;
+/** A rate counts as reached once the throughput is this share of it. */
+const REACHED_THRESHOLD = 0.8;
 
 /** The interval at which the queue is sampled. */
 export const SAMPLE_INTERVAL_MS: Millis = 5;
@@ -20,7 +20,7 @@ export const SAMPLE_INTERVAL_MS: Millis = 5;
 export interface PathSamples {
   readonly own: FlowMeter;
   readonly other: FlowMeter;
-  /** The queueing delay, sampled every {@linkcode LOOK_EVERY_MS}. */
+  /** The queueing delay, sampled every {@linkcode SAMPLE_INTERVAL_MS}. */
   readonly waitsMs: readonly Millis[];
   /**
    * How long a slow receiver was busy before the cut, and the share of datagrams that it dropped.
@@ -36,24 +36,30 @@ export function measurePath(options: PathOptions, samples: PathSamples): PathMea
   const { own, other, waitsMs, busyMs, droppedShare, told: estimate } = samples;
   const from = WARM_UP_SHARE * durationMs;
   const windowMs = Math.max(100, 2 * delayMs);
-  const steady = sortedBetween(waitsMs, from, durationMs);
-  const ownRate = goodput([own], from, durationMs);
-  const rejoined = durationMs + cutMs;
+  const steadyDelaysMs = sortedSamplesBetween(waitsMs, from, durationMs);
+  const groupRate = goodput([own], from, durationMs);
+  const cutEndMs = durationMs + cutMs;
   return {
-    used: ownRate / bytesPerSecond,
+    used: groupRate / bytesPerSecond,
     bytesPerSecond: goodput([own], 0, durationMs),
     usedByOther: goodput([other], from, durationMs) / bytesPerSecond,
-    reachedMs: timeToReach([own, other], 0, durationMs, REACHED_SHARE * bytesPerSecond, windowMs),
-    queueMs: { median: quantile(steady, 0.5), p99: quantile(steady, 0.99) },
+    reachedMs: timeToReach(
+      [own, other],
+      0,
+      durationMs,
+      REACHED_THRESHOLD * bytesPerSecond,
+      windowMs,
+    ),
+    queueMs: { median: quantile(steadyDelaysMs, 0.5), p99: quantile(steadyDelaysMs, 0.99) },
     busy: busyMs / durationMs,
     dropped: droppedShare,
     estimate,
     repeated: own.repeatedBytes / Math.max(1, own.bytes),
     recoveredMs: cutMs === 0 ? null : timeToReach(
       [own],
-      rejoined,
+      cutEndMs,
       waitsMs.length * SAMPLE_INTERVAL_MS,
-      REACHED_SHARE * ownRate,
+      REACHED_THRESHOLD * groupRate,
       windowMs,
     ),
   };
@@ -70,12 +76,12 @@ export function measureSeconds(
     return {
       used: goodput([own], ...span) / bytesPerSecond,
       usedByOther: goodput([other], ...span) / bytesPerSecond,
-      queueMs: quantile(sortedBetween(waitsMs, ...span), 0.5),
+      queueMs: quantile(sortedSamplesBetween(waitsMs, ...span), 0.5),
     };
   });
 }
 
-function sortedBetween(waitsMs: readonly Millis[], from: Millis, to: Millis): Millis[] {
+function sortedSamplesBetween(waitsMs: readonly Millis[], from: Millis, to: Millis): Millis[] {
   return waitsMs.slice(from / SAMPLE_INTERVAL_MS, to / SAMPLE_INTERVAL_MS).sort((a, b) => a - b);
 }
 

@@ -19,16 +19,16 @@ import {
   SimulatedChannel,
 } from "./simulated_channels.ts";
 
-/** A turn ends after this many multicasts, as in a real host. */
-const MULTICASTS_PER_TURN = 512;
+/** A tick ends after this many multicasts, as in a real host. */
+const MAX_MULTICASTS_PER_TICK = 512;
 
-/** The delay before the next turn of a process that has more work. */
-const TURN_MS: Millis = 0.05;
+/** The delay before the next tick of a process that has more work. */
+const TICK_DELAY_MS: Millis = 0.05;
 
 /** Timers have a resolution of one millisecond, as in the runtime. */
-const TIMER_MS: Millis = 1;
+const TIMER_RESOLUTION_MS: Millis = 1;
 
-interface MemberWorld {
+interface PathMemberContext {
   readonly options: PathOptions;
   readonly time: VirtualTime;
   readonly datagrams: SharedDatagrams;
@@ -40,22 +40,22 @@ interface MemberWorld {
 }
 
 export class PathMember {
-  readonly #world: MemberWorld;
+  readonly #world: PathMemberContext;
   readonly #group: GroupProcess;
   readonly #channel: SimulatedChannel;
   readonly #payload: Uint8Array;
-  #isDue = false;
+  #isTickScheduled = false;
   readonly #timer: DeadlineTimer;
   /** For each sender, a flag per segment that has been received. */
-  readonly #received: Uint8Array[];
+  readonly #receivedFlags: Uint8Array[];
 
-  constructor(self: ProcessId, world: MemberWorld) {
+  constructor(self: ProcessId, world: PathMemberContext) {
     const { processes: size, order, payloadBytes, maxDatagramBytes } = world.options;
     const { makeProcess = makeRealProcess } = world.options;
     this.#world = world;
-    this.#timer = new DeadlineTimer(world.time, () => this.#scheduleTurn(0));
+    this.#timer = new DeadlineTimer(world.time, () => this.#scheduleTick(0));
     this.#payload = new Uint8Array(payloadBytes);
-    this.#received = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
+    this.#receivedFlags = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
     const channel = this.#channel = new SimulatedChannel({
       run: world.run,
       members: Array.from({ length: size }, (_, p) => memberAt(p, p)),
@@ -79,7 +79,7 @@ export class PathMember {
       { ...options, largerDatagrams: largerDatagrams(world.options) },
       outbox,
     );
-    this.#scheduleTurn(0);
+    this.#scheduleTick(0);
   }
 
   /** Returns the protocol's estimate of the path to another process. */
@@ -89,62 +89,63 @@ export class PathMember {
 
   /** Handles a datagram, and classifies it for the flow meter. */
   receive(bytes: Uint8Array, from: ProcessId): DatagramUsage {
-    const answer = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
-    if (answer !== null) {
-      this.#world.transmit(from, answer);
+    const reply = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
+    if (reply !== null) {
+      this.#world.transmit(from, reply);
       return "new";
     }
     const { frame, reader } = this.#channel;
     if (reader.read(bytes, frame) !== "frame") return "new";
     const usage = this.#classify(frame);
     this.#group.receive(frame, this.#world.time.nowMs);
-    this.#scheduleTurn(0);
+    this.#scheduleTick(0);
     return usage;
   }
 
   #classify({ kind, from, firstSeq, times }: Frame): DatagramUsage {
     if (times.length === 0) return kind === FrameKind.parity ? "spare" : "new";
     const end = firstSeq + times.length;
-    const received = this.#received[from]!;
+    const received = this.#receivedFlags[from]!;
     if (end > received.length) {
-      this.#received[from] = new Uint8Array(Math.max(2 * received.length, end));
-      this.#received[from].set(received);
+      this.#receivedFlags[from] = new Uint8Array(Math.max(2 * received.length, end));
+      this.#receivedFlags[from].set(received);
     }
     let duplicates = 0;
     for (let seq = firstSeq; seq < end; seq++) {
-      duplicates += this.#received[from]![seq]!;
-      this.#received[from]![seq] = 1;
+      duplicates += this.#receivedFlags[from]![seq]!;
+      this.#receivedFlags[from]![seq] = 1;
     }
     return duplicates === times.length ? "repeated" : "new";
   }
 
-  #scheduleTurn(delayMs: Millis): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
+  #scheduleTick(delayMs: Millis): void {
+    if (this.#isTickScheduled) return;
+    this.#isTickScheduled = true;
     this.#world.time.after(delayMs, () => {
-      this.#isDue = false;
-      this.#runTurn();
+      this.#isTickScheduled = false;
+      this.#runTick();
     });
   }
 
-  #runTurn(): void {
+  #runTick(): void {
     const now = this.#world.time.nowMs;
     const group = this.#group;
     const isDue = group.deadline <= now;
     if (isDue) group.advance(now);
     let count = 0;
-    for (; group.writable && count < MULTICASTS_PER_TURN; count++) {
+    for (; group.writable && count < MAX_MULTICASTS_PER_TICK; count++) {
       group.multicast(this.#payload, now);
     }
     if (count > 0 || isDue) group.tick(now);
-    if (group.writable || group.deadline <= now) this.#scheduleTurn(TURN_MS);
+    if (group.writable || group.deadline <= now) this.#scheduleTick(TICK_DELAY_MS);
     else this.#wakeAt(group.deadline);
   }
 
   #wakeAt(deadline: Millis): void {
     const { phaseMs } = this.#world;
     if (deadline === Infinity) return;
-    const at = Math.ceil((deadline - phaseMs) / TIMER_MS) * TIMER_MS + phaseMs;
+    const at = Math.ceil((deadline - phaseMs) / TIMER_RESOLUTION_MS) * TIMER_RESOLUTION_MS +
+      phaseMs;
     // Virtual time is in whole microseconds, and timers don't fire early.
     this.#timer.fireBy(at + 0.001);
   }

@@ -1,4 +1,4 @@
-/** The options and results of a simulated path. */
+/** The options and results of a simulated network path. */
 
 import type { PathState } from "../../base/path_state.ts";
 import type { Millis, Order } from "../../base/process.ts";
@@ -117,12 +117,12 @@ export interface PathOptions
     SettingValues<typeof PATH_KNOBS>,
     SettingValues<typeof PATH_LOAD_KNOBS> {
   readonly order: Order;
-  /** Only the faults of single datagrams apply, and no delays. */
+  /** Only the per-datagram faults apply. The delays come from the path's own options. */
   readonly faults: Faults;
   readonly makeProcess?: MakeProcess;
 }
 
-/** A path without faults or cross traffic. */
+/** A network path without faults or cross traffic. */
 export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
   order: "lamport",
   ...settingDefaults(PATH_KNOBS),
@@ -131,8 +131,8 @@ export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
 });
 
 /** Returns the default duration of a run. TCP needs longer to converge. */
-export function defaultDurationMs(beside: CrossTraffic): Millis {
-  return beside === "tcp" ? 100_000 : 20_000;
+export function defaultDurationMs(crossTraffic: CrossTraffic): Millis {
+  return crossTraffic === "tcp" ? 100_000 : 20_000;
 }
 
 /** Returns the path's bandwidth-delay product. */
@@ -145,7 +145,10 @@ export function queueSizeBytes(run: PathOptions): number {
   return run.queueBytes ?? Math.max(16 * run.mtuBytes, Math.round(bandwidthDelayBytes(run)));
 }
 
-/** The measurements of the path from the first process to the second. Shares are from 0 to 1. */
+/**
+ * The measurements of the network path from the first process to the second. Shares are from 0 to
+ * 1.
+ */
 export interface PathMeasures {
   /** The share of the rate that the group used in the steady state. */
   readonly used: number;
@@ -185,7 +188,8 @@ export interface PathSecond {
 }
 
 /**
- * The faults of datagrams, and the sums of the measurements over all runs. Shares are in percent.
+ * The datagram faults, and the sums of the measurements over all runs. Shares are in percent. The
+ * keys are part of the JSON output.
  */
 export interface PathCounts extends FaultCounts {
   paths: number;

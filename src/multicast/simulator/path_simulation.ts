@@ -11,6 +11,7 @@ import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.t
 import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { randomStream } from "../../simulation/simulator/streams.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../simulation/simulator/tcp_flow.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { FlowMeter } from "./flow_meter.ts";
 import {
   computePathCosts,
@@ -21,11 +22,10 @@ import {
 } from "./path_measures.ts";
 import { PathMember } from "./path_member.ts";
 import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
-import { ReceiveBuffer } from "./receive_buffer.ts";
 import { SharedDatagrams } from "./simulated_channels.ts";
 
-/** Independent random streams. The numbers are part of what a seed means. */
-const STREAM = { links: 1, timers: 2 } as const;
+/** Independent PRNG streams. Changing a number changes the run that each seed produces. */
+const STREAMS = { links: 1, timers: 2 } as const;
 
 /** How long a run lasts after a cut. */
 const RECOVERY_MS: Millis = 10_000;
@@ -45,9 +45,9 @@ export class PathSimulation extends Simulation {
   /**
    * The traffic from the first process to the second: the group's own, and the competing flow's.
    */
-  readonly #own = new FlowMeter();
-  readonly #other = new FlowMeter();
-  readonly #waitsMs: Millis[] = [];
+  readonly #groupFlow = new FlowMeter();
+  readonly #crossFlow = new FlowMeter();
+  readonly #queueDelaysMs: Millis[] = [];
   readonly #endMs: Millis;
   /** The second process's receive buffer; null unless that process is slow. */
   readonly #buffer: ReceiveBuffer | null;
@@ -67,16 +67,16 @@ export class PathSimulation extends Simulation {
       faults,
       links: () => link,
       capacity: { ...options, queueBytes: queueSizeBytes(options) },
-      random: randomStream(options, STREAM.links),
+      random: randomStream(options, STREAMS.links),
       counts: this.#counts,
     });
     this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
-    const [first] = this.#createGroup(1, this.#own);
+    const [firstMember] = this.#createGroup(1, this.#groupFlow);
     this.time.at(durationMs - 1, () => {
-      this.#estimate = first!.pathTo(1);
+      this.#estimate = firstMember!.pathTo(1);
       this.#busyMs = this.#buffer?.busyMs ?? 0;
     });
-    if (beside === "group") this.#createGroup(2, this.#other);
+    if (beside === "group") this.#createGroup(2, this.#crossFlow);
     if (beside === "tcp") this.#startTcpFlow();
     this.#sampleQueue();
     if (cutMs > 0) {
@@ -99,9 +99,9 @@ export class PathSimulation extends Simulation {
   result(): PathResult {
     const { nowMs: virtualMs, events, traceHash } = this.time;
     const samples = {
-      own: this.#own,
-      other: this.#other,
-      waitsMs: this.#waitsMs,
+      own: this.#groupFlow,
+      other: this.#crossFlow,
+      waitsMs: this.#queueDelaysMs,
       busyMs: this.#busyMs,
       droppedShare: this.#buffer?.droppedShare ?? 0,
       told: this.#estimate,
@@ -121,7 +121,7 @@ export class PathSimulation extends Simulation {
 
   #createGroup(run: number, meter: FlowMeter): PathMember[] {
     const members: PathMember[] = [];
-    const random = randomStream(this.#options, STREAM.timers, run);
+    const random = randomStream(this.#options, STREAMS.timers, run);
     for (let self = 0; self < this.#options.processes; self++) {
       members.push(
         new PathMember(self, {
@@ -153,7 +153,7 @@ export class PathSimulation extends Simulation {
       time: this.time,
       send: (bytes, arrive) => this.#send(0, 1, bytes, arrive),
       answer: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
-      onSegment: () => this.#other.add(this.time.nowMs, SEGMENT_BYTES),
+      onSegment: () => this.#crossFlow.add(this.time.nowMs, SEGMENT_BYTES),
     });
   }
 
@@ -173,7 +173,63 @@ export class PathSimulation extends Simulation {
   /** Samples the queueing delay periodically. */
   #sampleQueue(): void {
     const now = this.time.nowMs;
-    this.#waitsMs.push(this.#network.waitMs(0, 1, Math.round(now * 1000)));
+    this.#queueDelaysMs.push(this.#network.waitMs(0, 1, Math.round(now * 1000)));
     this.time.after(SAMPLE_INTERVAL_MS, () => this.#sampleQueue());
+  }
+}
+
+/** Linux's `net.core.rmem_default`. */
+const RECEIVE_BUFFER_BYTES = 212_992;
+
+/**
+ * Linux's overhead per datagram: `DATA_OVERHEAD_BYTES` is added before rounding up to a power of
+ * two, and `SK_BUFF_BYTES` afterwards.
+ */
+const DATA_OVERHEAD_BYTES = 384;
+const SK_BUFF_BYTES = 256;
+
+/** Models the kernel's receive buffer in front of a slow process. */
+export class ReceiveBuffer {
+  readonly #time: VirtualTime;
+  readonly #busyMs: Millis;
+  #usedBytes = 0;
+  #busyUntil: Millis = 0;
+  #readCount = 0;
+
+  /** The number of datagrams dropped because the buffer was full. */
+  dropped = 0;
+
+  /** @param busyMs How long a datagram keeps the process busy. */
+  constructor(time: VirtualTime, busyMs: Millis) {
+    this.#time = time;
+    this.#busyMs = busyMs;
+  }
+
+  /** The total time that the process has been busy. */
+  get busyMs(): Millis {
+    return this.#readCount * this.#busyMs;
+  }
+
+  get droppedShare(): number {
+    return this.dropped / Math.max(1, this.dropped + this.#readCount);
+  }
+
+  /**
+   * Queues a datagram and calls `read` once the process gets to it, or drops it if the buffer is
+   * full.
+   */
+  enqueue(bytes: number, read: () => void): void {
+    const size = SK_BUFF_BYTES + 2 ** (32 - Math.clz32(bytes + DATA_OVERHEAD_BYTES - 1));
+    if (this.#usedBytes + size > RECEIVE_BUFFER_BYTES) {
+      this.dropped++;
+      return;
+    }
+    this.#usedBytes += size;
+    this.#busyUntil = Math.max(this.#time.nowMs, this.#busyUntil) + this.#busyMs;
+    this.#time.at(this.#busyUntil, () => {
+      this.#usedBytes -= size;
+      this.#readCount++;
+      read();
+    });
   }
 }

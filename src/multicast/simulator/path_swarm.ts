@@ -13,46 +13,46 @@ import {
   PLAIN_PATH,
 } from "./path_options.ts";
 
-/** Distinct from the streams that the run itself uses. */
-const STREAM = 4;
+/** The PRNG streams for drawing options; distinct from those that the run uses. */
+const OPTIONS_STREAM = 4;
 const CUT_STREAM = 5;
 
-/** The most that a path carries in a run, so that each run takes a second or two. */
-const BYTES_MAX = 150_000_000;
+/** The maximum traffic of a run, so that simulating it takes only a second or two. */
+const MAX_RUN_BYTES = 150_000_000;
 
 /** Draws a path from its seed, with values that a command line can express exactly. */
 export function drawPath(seed: number, order: Order): PathOptions {
-  const random = new Random([seed, STREAM]);
-  const isOn = (rate: number) => random.chance(rate);
+  const random = new Random([seed, OPTIONS_STREAM]);
+  const chance = (rate: number) => random.chance(rate);
   // Rates and delays are roughly log-uniform.
   const mbit = roundToPositive(2 ** random.below(7) * random.between(1, 2));
   const delayMs = roundToPositive(2 ** random.below(7) * random.between(1, 2));
-  const beside: CrossTraffic = isOn(0.5) ? "nothing" : isOn(0.6) ? "tcp" : "group";
+  const beside: CrossTraffic = chance(0.5) ? "nothing" : chance(0.6) ? "tcp" : "group";
   const durationMs = defaultDurationMs(beside);
-  const bytesPerSecond = Math.min(mbit * 125_000, BYTES_MAX / durationMs * 1000);
+  const bytesPerSecond = Math.min(mbit * 125_000, MAX_RUN_BYTES / durationMs * 1000);
   const run: PathOptions = {
     ...PLAIN_PATH,
     seed,
     order,
-    processes: isOn(0.3) ? 3 : 2,
+    processes: chance(0.3) ? 3 : 2,
     bytesPerSecond,
     delayMs,
-    jitterMs: isOn(0.3) ? Math.floor(delayMs * random.between(0, 0.25)) : 0,
-    faults: { ...PLAIN_PATH.faults, lossRate: isOn(0.3) ? (1 + random.below(10)) / 1000 : 0 },
+    jitterMs: chance(0.3) ? Math.floor(delayMs * random.between(0, 0.25)) : 0,
+    faults: { ...PLAIN_PATH.faults, lossRate: chance(0.3) ? (1 + random.below(10)) / 1000 : 0 },
     beside,
     durationMs,
-    cutMs: isOn(0.25) ? 10_000 : 0,
+    cutMs: chance(0.25) ? 10_000 : 0,
     isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
   // A receiver that is slightly or much slower than the path.
-  if (beside === "nothing" && isOn(0.2)) {
+  if (beside === "nothing" && chance(0.2)) {
     const packetMs = run.maxDatagramBytes / bytesPerSecond * 1000;
     return { ...run, busyMs: roundToPositive(1000 * packetMs * random.between(1.2, 5)) / 1000 };
   }
   const queueBytes = roundToPositive(
     bandwidthDelayBytes(run) * 2 ** random.below(4) * random.between(0.5, 1),
   );
-  return isOn(0.5) ? run : { ...run, queueBytes: Math.max(20 * run.mtuBytes, queueBytes) };
+  return chance(0.5) ? run : { ...run, queueBytes: Math.max(20 * run.mtuBytes, queueBytes) };
 }
 
 function roundToPositive(value: number): number {

@@ -4,16 +4,16 @@ import type { MakeGroup } from "./simulated_process.ts";
 
 /** A planted bug: a variant of a real protocol with one deliberate error. */
 export interface Bug {
-  /** The value of `--bug`. */
+  /** The value of `--bug`, which is part of the command-line interface. */
   readonly name: string;
   /** The order that the bug applies to. */
   readonly order: Order;
-  /** One sentence without a full stop: the bug and its effect. */
+  /** Describes the bug and its effect in one sentence, without a final period. */
   readonly explanation: string;
   /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
-  /** Creates a process that has the bug. */
+  /** Creates one process's group endpoint, with the bug. */
   readonly makeGroup: MakeGroup;
-  /** Creates the faulty seal, if the bug is in authentication. */
+  /** Creates the faulty datagram cipher, if the bug is in authentication. */
   readonly makeSeal?: MakeSeal;
 }

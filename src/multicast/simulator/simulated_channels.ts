@@ -5,10 +5,11 @@ import { ByteBlocks } from "../../codec/byte_blocks.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { Frame, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
 import type { Member } from "../protocol/views/view.ts";
+import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter } from "../wire/datagram_writer.ts";
+import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
 import { type Aim, isTarget } from "./aims.ts";
-import { ViewMessageCache } from "./view_message_cache.ts";
 
 /**
  * Buffers and caches that all processes share, because creating them per process would dominate a
@@ -67,8 +68,8 @@ export class SimulatedChannel implements FrameOutbox {
   readonly #slots: readonly number[];
   readonly #writer: DatagramWriter;
   /** The receiver of the frame being written. */
-  #to: ProcessId = 0;
-  #isTarget = false;
+  #receiver: ProcessId = 0;
+  #isTargeted = false;
 
   readonly run: number;
   readonly reader: DatagramReader;
@@ -85,26 +86,79 @@ export class SimulatedChannel implements FrameOutbox {
   }
 
   send(to: ProcessId, frame: Frame): void {
-    this.#to = to;
-    this.#isTarget = isTarget(this.#options.aims, frame, true);
+    this.#receiver = to;
+    this.#isTargeted = isTarget(this.#options.aims, frame, true);
     this.#writer.write(frame, this.#transmitToOne);
   }
 
   multicast(frame: Frame): void {
-    this.#isTarget = isTarget(this.#options.aims, frame, false);
+    this.#isTargeted = isTarget(this.#options.aims, frame, false);
     this.#writer.write(frame, this.#transmitToAll);
   }
 
   readonly #transmitToOne = (datagram: Uint8Array): void => {
     const { transmit, datagrams } = this.#options;
-    transmit(this.#slots[this.#to]!, datagrams.blocks.copy(datagram), this.#isTarget);
+    transmit(this.#slots[this.#receiver]!, datagrams.blocks.copy(datagram), this.#isTargeted);
   };
 
   readonly #transmitToAll = (datagram: Uint8Array): void => {
     const { self, transmit, datagrams } = this.#options;
     const bytes = datagrams.blocks.copy(datagram);
     for (let q = 0; q < this.#slots.length; q++) {
-      if (q !== self) transmit(this.#slots[q]!, bytes, this.#isTarget);
+      if (q !== self) transmit(this.#slots[q]!, bytes, this.#isTargeted);
     }
   };
+}
+
+interface EncodedMessage {
+  readonly message: ViewMessage;
+  readonly bytes: Uint8Array;
+}
+
+/**
+ * Encodes and decodes view messages with the real codec, but caches the results: many messages go
+ * to several members, and heartbeats repeat constantly.
+ */
+class ViewMessageCache {
+  /** The latest encoded message for each cache key. */
+  readonly #encoded = new WeakMap<object, EncodedMessage>();
+  readonly #decoded = new WeakMap<Uint8Array, ViewMessage>();
+
+  encode(message: ViewMessage): Uint8Array {
+    const key = cacheKey(message);
+    const cached = this.#encoded.get(key);
+    if (cached !== undefined && hasSameHeader(cached.message, message)) return cached.bytes;
+    const bytes = encodeViewMessage(message);
+    this.#encoded.set(key, { message, bytes });
+    return bytes;
+  }
+
+  decode(bytes: Uint8Array): ViewMessage {
+    let message = this.#decoded.get(bytes);
+    if (message === undefined) {
+      message = decodeViewMessage(bytes);
+      this.#decoded.set(bytes, message);
+    }
+    return message;
+  }
+}
+
+/** Returns an immutable object that, together with the type, determines the message's payload. */
+function cacheKey(message: ViewMessage): object {
+  const payload = message.body;
+  switch (payload.type) {
+    case "alive":
+      return message.from;
+    case "decided":
+      return payload.successor;
+    case "inside":
+      return payload.members;
+    default:
+      return payload;
+  }
+}
+
+/** Returns whether two messages with the same cache key are equal. */
+function hasSameHeader(a: ViewMessage, b: ViewMessage): boolean {
+  return a.group === b.group && a.view === b.view && a.from === b.from;
 }

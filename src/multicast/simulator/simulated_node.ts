@@ -13,40 +13,43 @@ import type { SimulatedProcess } from "./simulated_process.ts";
 /** The code of each kind of event in the trace hash. */
 const EVENT_CODES = {
   arrive: 1,
-  served: 2,
-  turn: 3,
+  dequeue: 2,
+  tick: 3,
   fault: 4,
   recover: 5,
   heal: 6,
   start: 7,
   leave: 8,
-  death: 9,
-  review: 10,
-  reject: 11,
-  unreject: 12,
+  exit: 9,
+  "check-quorum": 10,
+  "add-firewall": 11,
+  "remove-firewall": 12,
   refusal: 13,
-  strand: 14,
+  isolate: 14,
 } as const;
 
-/** Adds the event that is running to the trace hash. */
+/** Adds the current event to the trace hash. */
 export function traceEvent(time: VirtualTime, kind: keyof typeof EVENT_CODES, process = -1): void {
   time.note(EVENT_CODES[kind] * 4096 + process + 1);
 }
 
 /** A scheduled fault, membership change or phase of the run. */
 export type ScheduledEvent =
-  | { readonly kind: "fault" | "recover" | "reject" | "unreject"; readonly fault: Fault }
+  | {
+    readonly kind: "fault" | "recover" | "add-firewall" | "remove-firewall";
+    readonly fault: Fault;
+  }
   /** `process` is a process number for "leave", and a slot otherwise. */
-  | { readonly kind: "start" | "leave" | "strand"; readonly process: number }
+  | { readonly kind: "start" | "leave" | "isolate"; readonly process: number }
   | Refusal
-  | { readonly kind: "heal" | "review" };
+  | { readonly kind: "heal" | "check-quorum" };
 
 /**
  * A refused connection from `process` to `from`, because `from` has exited or a firewall
  * intervenes.
  */
 export interface Refusal {
-  readonly kind: "death" | "refusal";
+  readonly kind: "exit" | "refusal";
   readonly process: ProcessId;
   readonly from: ProcessId;
 }
@@ -70,11 +73,12 @@ export interface SimulatedNode {
   crashed: boolean;
   /** The whole machine crashed, so no connection is reset or refused. */
   isSilentCrash: boolean;
-  /** Cut off by a permanent fault: it needn't finish, and doesn't count towards a quorum. */
+  /**
+   * Isolated by a permanent fault: the process needn't finish, and doesn't count towards a quorum.
+   */
   isStranded: boolean;
-  /** Crashed, stranded, complete, or no longer in the group. */
+  /** Whether the process has crashed, is isolated, is complete, or has left the group. */
   ended: boolean;
-  /** The process has exited and no longer answers. */
   gone: boolean;
   /** The number of overlapping pauses in effect. */
   pauses: number;
@@ -82,7 +86,7 @@ export interface SimulatedNode {
   waiting: Packet[];
   waitingBytes: number;
   busyUntil: Micros;
-  /** Whether a turn is scheduled for the current instant. */
+  /** Whether a tick is scheduled for the current instant. */
   isDue: boolean;
   /** When the timer fires; Infinity if it isn't set. */
   wakesAt: Micros;
@@ -113,14 +117,16 @@ export function findDefects({ process, crashed, number: p }: SimulatedNode): str
 
 /** Lists the processes that left before a remaining member had delivered all their messages. */
 export function findEarlyLeaves(nodes: readonly SimulatedNode[]): string[] {
-  const staying = nodes.filter((node) => isReachable(node) && node.process.group.complete);
+  const remainingNodes = nodes.filter((node) => isReachable(node) && node.process.group.complete);
   return nodes.flatMap(({ number: p, crashed, process: { group, journal } }) => {
     if (!group.left || crashed) return [];
     const count = countMulticast(journal);
-    const other = staying.find(({ process }) => countDelivered(process.journal, p) < count);
-    return other === undefined
+    const laggingNode = remainingNodes.find(({ process }) =>
+      countDelivered(process.journal, p) < count
+    );
+    return laggingNode === undefined
       ? []
-      : [`process ${p} left before process ${other.number} had all its messages`];
+      : [`process ${p} left before process ${laggingNode.number} had all its messages`];
   });
 }
 
@@ -133,8 +139,8 @@ export function excludeBlockedByCrash(
   unfinished: readonly UnfinishedProcess[],
 ): UnfinishedProcess[] {
   const excused = new Set(crashed);
-  for (let before = -1; before < excused.size;) {
-    before = excused.size;
+  for (let previousSize = -1; previousSize < excused.size;) {
+    previousSize = excused.size;
     for (const { process, waitingFor } of unfinished) {
       if (waitingFor.some((p) => excused.has(p))) excused.add(process);
     }
@@ -145,5 +151,5 @@ export function excludeBlockedByCrash(
 /** Returns whether a process is trying to join, but all its contacts are unreachable. */
 export function hasNoContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
   const { isOutside, waitingFor } = nodes[p]!.process.group;
-  return isOutside && waitingFor.every((other) => !isReachable(nodes[other]!));
+  return isOutside && waitingFor.every((laggingNode) => !isReachable(nodes[laggingNode]!));
 }

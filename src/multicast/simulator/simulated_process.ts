@@ -33,7 +33,7 @@ import {
 } from "./simulated_channels.ts";
 
 /** The smallest fragment, even if datagrams then exceed their intended size. */
-const FRAGMENT_BYTES_MIN = 64;
+const MIN_FRAGMENT_BYTES = 64;
 
 /** The ID of the only simulated group, which is also the run number of its first view. */
 export const SIMULATED_RUN = 1;
@@ -91,7 +91,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
   /** The virtual time of the latest call into the protocol. */
   #now: Millis = 0;
   /** The number of deliveries restored by state transfer, which count towards the next view. */
-  #restored = 0;
+  #restoredCount = 0;
 
   readonly journal: Journal;
   /** Whether the process is leaving or has left. */
@@ -103,8 +103,8 @@ export class SimulatedProcess implements ViewSyncOutbox {
   /**
    * For best-effort multicast: the highest number received from each sender, and all deliveries.
    */
-  readonly #latest: number[];
-  readonly #delivered = new Set<string>();
+  readonly #highestSeqs: number[];
+  readonly #deliveredKeys = new Set<string>();
   /** The number of invalid datagrams. In a simulation, each one is a defect. */
   malformed = 0;
 
@@ -122,9 +122,9 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#options = options;
     this.#self = member.id;
     this.journal = new Journal(member.id);
-    this.#latest = new Array(size).fill(0);
+    this.#highestSeqs = new Array(size).fill(0);
     const fragmentBytes = (size: number) =>
-      Math.max(FRAGMENT_BYTES_MIN, maxDatagramBytes - headerBytes(size));
+      Math.max(MIN_FRAGMENT_BYTES, maxDatagramBytes - headerBytes(size));
     this.#group = makeGroup(member, {
       order,
       fragmentBytes,
@@ -166,36 +166,36 @@ export class SimulatedProcess implements ViewSyncOutbox {
 
   /** Asks `contacts` to admit this process. */
   join(contacts: readonly Member[], now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     this.#group.join(contacts);
     this.#isInProtocol = false;
   }
 
   /** Stops multicasting, and leaves once all messages are delivered. */
   leave(now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     this.isLeaving = true;
     this.#group.leave();
-    this.#group.tick(now); // No other deadline may ever trigger a tick.
+    this.#group.tick(now); // Tick now, because no other deadline may ever trigger one.
     this.#isInProtocol = false;
   }
 
   /** Reports that the connection to `member` closed and a reconnect was refused. */
   suspect(member: Member, now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     this.#group.suspect(member);
     this.#isInProtocol = false;
   }
 
   /** Reports proof that `member` has exited. */
   confirmExit(member: Member, now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     this.#group.markDead(member);
     this.#isInProtocol = false;
   }
 
   receive(bytes: Uint8Array, now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, now)
       : this.#receiveFrame(bytes, now);
@@ -229,10 +229,10 @@ export class SimulatedProcess implements ViewSyncOutbox {
   #checkBestEffort({ from, bestEffortSeq, fragments }: Frame): void {
     if (fragments > 1) return;
     const { dedupWindow = GROUP_LIMITS.dedupWindow } = this.#options.limits;
-    const isOld = bestEffortSeq <= this.#latest[from]! - dedupWindow;
-    this.#latest[from] = Math.max(this.#latest[from]!, bestEffortSeq);
+    const isOld = bestEffortSeq <= this.#highestSeqs[from]! - dedupWindow;
+    this.#highestSeqs[from] = Math.max(this.#highestSeqs[from]!, bestEffortSeq);
     const name = `${from}:${bestEffortSeq}`;
-    if (!isOld && !this.#delivered.has(name)) this.dropped ??= name;
+    if (!isOld && !this.#deliveredKeys.has(name)) this.dropped ??= name;
   }
 
   /** The next time at which the protocol or the workload has work. */
@@ -254,33 +254,32 @@ export class SimulatedProcess implements ViewSyncOutbox {
     if (group.state !== "running") return false;
     const { payloadBytes } = this.#options;
     const workload = this.#workload;
-    this.#enter(now);
+    this.#enterProtocol(now);
     workload.begin(now);
-    const before = workload.left;
+    const previousRemaining = workload.left;
     while (workload.nextAt <= now && group.writable) {
       workload.take(now);
       group.multicast(makePayload(this.#self, group.multicastCount + 1, payloadBytes), now);
     }
     if (workload.left === 0) group.stop(now);
     this.#isInProtocol = false;
-    return workload.left < before || workload.left === 0;
+    return workload.left < previousRemaining || workload.left === 0;
   }
 
   /** Delivers the messages that are ready. */
   advance(now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     this.#group.advance(now);
     this.#isInProtocol = false;
   }
 
-  /** Ends a turn. */
   tick(now: Millis): void {
-    this.#enter(now);
+    this.#enterProtocol(now);
     this.#group.tick(now);
     this.#isInProtocol = false;
   }
 
-  #enter(now: Millis): void {
+  #enterProtocol(now: Millis): void {
     assert(!this.#isInProtocol, "an outbox doesn't call back into the protocol");
     this.#isInProtocol = true;
     this.#now = now;
@@ -300,14 +299,14 @@ export class SimulatedProcess implements ViewSyncOutbox {
   }
 
   sendViewMessage(to: Member, message: ViewMessage): void {
-    const isTarget = message.body.type === "decided" && this.#options.aims.includes("decisions");
+    const isTargeted = message.body.type === "decided" && this.#options.aims.includes("decisions");
     const { transmit, datagrams, ballots, watcher } = this.#options;
     const bytes = datagrams.views.encode(message);
     if (isBallotMessage(message)) {
       ballots.push({ kind: "sent", message });
       if (!watcher.sendingBallot(slotOf(to), message, bytes)) return;
     }
-    transmit(slotOf(to), bytes, isTarget);
+    transmit(slotOf(to), bytes, isTargeted);
   }
 
   multicasted(seq: number, time: number, sizeBytes: number): void {
@@ -323,8 +322,8 @@ export class SimulatedProcess implements ViewSyncOutbox {
     this.#options.time.note(sender * this.#options.size + this.#self);
     this.#options.time.note(seq);
     this.#options.time.note(time);
-    if (this.#options.order === "none") this.#delivered.add(`${sender}:${seq}`);
-    if (!isPayload(sender, seq, this.#options.payloadBytes, payload)) {
+    if (this.#options.order === "none") this.#deliveredKeys.add(`${sender}:${seq}`);
+    if (!isExpectedPayload(sender, seq, this.#options.payloadBytes, payload)) {
       this.corrupted ??= `${sender}:${seq}`;
     }
   }
@@ -334,7 +333,7 @@ export class SimulatedProcess implements ViewSyncOutbox {
   }
 
   restore(state: Uint8Array): void {
-    this.#restored = restoreDeliveries(this.journal, state);
+    this.#restoredCount = restoreDeliveries(this.journal, state);
   }
 
   onEvent(event: ViewSyncEvent): void {
@@ -349,14 +348,14 @@ export class SimulatedProcess implements ViewSyncOutbox {
     if (event.type !== "view" || this.#options.patienceMs === Infinity) return;
     this.journal.view({
       after: this.journal.length,
-      restored: this.#restored,
+      restored: this.#restoredCount,
       number: event.number,
       members: event.members.map(({ id }) => id),
       left: event.left.map(({ member, why }) => ({ process: member.id, why })),
       since: event.since,
       at: this.#now,
     });
-    this.#restored = 0;
+    this.#restoredCount = 0;
   }
 }
 
@@ -365,29 +364,29 @@ function makeRealGroup(...group: Parameters<MakeGroup>): ViewSyncGroup {
 }
 
 /** Payloads up to this size are slices of `BYTE_PATTERN`. */
-const SLICE_BYTES_MAX = 8192;
+const MAX_SLICE_BYTES = 8192;
 
 /** The bytes 0 to 255, repeated. */
-const BYTE_PATTERN = Uint8Array.from({ length: SLICE_BYTES_MAX + 256 }, (_, i) => i);
+const BYTE_PATTERN = Uint8Array.from({ length: MAX_SLICE_BYTES + 256 }, (_, i) => i);
 
 /**
  * Returns the payload of message `seq` of `sender`. Each byte depends on the message and its
  * position.
  */
 function makePayload(sender: ProcessId, seq: number, sizeBytes: number): Uint8Array {
-  const first = (sender * 31 + seq * 7) & 0xff;
-  if (sizeBytes <= SLICE_BYTES_MAX) return BYTE_PATTERN.subarray(first, first + sizeBytes);
-  return Uint8Array.from({ length: sizeBytes }, (_, i) => first + i);
+  const firstByte = (sender * 31 + seq * 7) & 0xff;
+  if (sizeBytes <= MAX_SLICE_BYTES) return BYTE_PATTERN.subarray(firstByte, firstByte + sizeBytes);
+  return Uint8Array.from({ length: sizeBytes }, (_, i) => firstByte + i);
 }
 
-function isPayload(
+function isExpectedPayload(
   sender: ProcessId,
   seq: number,
   sizeBytes: number,
   payload: Uint8Array,
 ): boolean {
   if (payload.length !== sizeBytes) return false;
-  const first = sender * 31 + seq * 7;
-  for (let i = 0; i < sizeBytes; i++) if (payload[i] !== ((first + i) & 0xff)) return false;
+  const firstByte = sender * 31 + seq * 7;
+  for (let i = 0; i < sizeBytes; i++) if (payload[i] !== ((firstByte + i) & 0xff)) return false;
   return true;
 }

@@ -44,7 +44,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a new coordinator makes a proposal of its own although another one may have been " +
       "decided, so there may be two next views",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeViewChange: (...part) => new OwnProposalViewChange(...part) }),
+    makeGroup: withViewParts({ makeViewChange: (...args) => new OwnProposalViewChange(...args) }),
   },
   {
     // correct: repeat an accepted proposal unchanged
@@ -55,7 +55,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a new coordinator repeats the cut of an accepted proposal, but with members of its " +
       "own choice, so there may be two next views",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeViewChange: (...part) => new MixedProposalViewChange(...part) }),
+    makeGroup: withViewParts({ makeViewChange: (...args) => new MixedProposalViewChange(...args) }),
   },
   {
     // correct: on frozen b: count it if b is the current ballot
@@ -67,7 +67,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "that has been accepted since",
     caughtBy: "paxos",
     makeGroup: withViewParts({
-      makeViewChange: (...part) => makeStaleReplyViewChange("frozen", ...part),
+      makeViewChange: (...args) => makeStaleReplyViewChange("frozen", ...args),
     }),
   },
   {
@@ -80,7 +80,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "majority has accepted",
     caughtBy: "paxos",
     makeGroup: withViewParts({
-      makeViewChange: (...part) => makeStaleReplyViewChange("accept", ...part),
+      makeViewChange: (...args) => makeStaleReplyViewChange("accept", ...args),
     }),
   },
   {
@@ -92,7 +92,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "the members that can reach each other decide, however few they are, so after a partition " +
       "there are two groups",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeViewChange: (...part) => new NoQuorumViewChange(...part) }),
+    makeGroup: withViewParts({ makeViewChange: (...args) => new NoQuorumViewChange(...args) }),
   },
   {
     // correct: one of two members continues alone when the other has provably exited
@@ -134,7 +134,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "with its own view",
     caughtBy: "views",
     makeGroup: withViewParts({
-      makeViewChange: (...part) => new NextViewQuorumViewChange(...part),
+      makeViewChange: (...args) => new NextViewQuorumViewChange(...args),
     }),
   },
   {

@@ -7,10 +7,10 @@ import type { ViewSyncEvent } from "../protocol/views/view_sync_group.ts";
 type InstalledView = Extract<ViewSyncEvent, { readonly type: "view" }>;
 
 /**
- * What became of a member. It has `ended` only if the others can prove that. A member that they
- * merely suspect, or that is permanently unreachable, has `vanished`.
+ * The status of a member. It is `proven-dead` only if the others can prove its exit. A member that
+ * they merely suspect, or that is permanently isolated, is `unreachable`.
  */
-export type Fate = "lives" | "leaves" | "ended" | "vanished";
+export type Fate = "alive" | "leaving" | "proven-dead" | "unreachable";
 
 /**
  * Returns whether the survivors must make progress: they are a majority, or one of two whose
@@ -22,15 +22,15 @@ function mustMakeProgress(size: number, survivors: number, dead: number): boolea
 }
 
 export class ViewTracker {
-  readonly #current = new Map<ProcessId, InstalledView>();
-  #newest: InstalledView | null = null;
+  readonly #currentViews = new Map<ProcessId, InstalledView>();
+  #newestView: InstalledView | null = null;
 
-  /** How often a live process was excluded. */
+  /** The number of times that a live process was excluded. */
   excluded = 0;
 
   /** The number of view changes. */
   get changes(): number {
-    return (this.#newest?.number ?? 1) - 1;
+    return (this.#newestView?.number ?? 1) - 1;
   }
 
   /**
@@ -39,19 +39,19 @@ export class ViewTracker {
    */
   record(process: ProcessId, event: ViewSyncEvent): boolean {
     if (event.type === "outside") {
-      this.#current.delete(process);
+      this.#currentViews.delete(process);
       this.excluded++;
     }
     if (event.type !== "view") return false;
-    this.#current.set(process, event);
-    if (event.number <= (this.#newest?.number ?? 0)) return false;
-    this.#newest = event;
+    this.#currentViews.set(process, event);
+    if (event.number <= (this.#newestView?.number ?? 0)) return false;
+    this.#newestView = event;
     return event.number > 1;
   }
 
   /** Returns whether these processes are all in the same view. */
   areInSameView(reachable: readonly ProcessId[]): boolean {
-    return new Set(reachable.map((p) => this.#current.get(p)?.number)).size <= 1;
+    return new Set(reachable.map((p) => this.#currentViews.get(p)?.number)).size <= 1;
   }
 
   /**
@@ -59,25 +59,26 @@ export class ViewTracker {
    * exits are known.
    *
    * If the newest view was installed only by processes that have since died, the members of the
-   * previous view have to decide it again. A member that is leaving may also leave too few behind.
+   * previous view have to decide it again. So both views need a quorum, with and without the
+   * members that are leaving.
    */
   canMakeProgress(
     reachable: readonly ProcessId[],
-    fateOf: (member: Member, view: readonly Member[]) => Fate,
+    getStatus: (member: Member, view: readonly Member[]) => Fate,
   ): boolean {
-    const latest = reachable.reduce<InstalledView | null>((best, p) => {
-      const view = this.#current.get(p);
+    const latestReachableView = reachable.reduce<InstalledView | null>((best, p) => {
+      const view = this.#currentViews.get(p);
       return view !== undefined && view.number > (best?.number ?? 0) ? view : best;
     }, null);
-    if (latest === null) return false;
-    return [latest, this.#newest!].every(({ members }) => {
-      const fates = members.map((member) => fateOf(member, members));
-      const count = (fate: Fate) => fates.filter((each) => each === fate).length;
-      const alive = count("lives");
-      const leaving = count("leaves");
-      const ended = count("ended");
-      return mustMakeProgress(members.length, alive + leaving, ended) &&
-        (alive === 0 || mustMakeProgress(members.length - leaving, alive, ended));
+    if (latestReachableView === null) return false;
+    return [latestReachableView, this.#newestView!].every(({ members }) => {
+      const statuses = members.map((member) => getStatus(member, members));
+      const count = (status: Fate) => statuses.filter((candidate) => candidate === status).length;
+      const alive = count("alive");
+      const leaving = count("leaving");
+      const provenDead = count("proven-dead");
+      return mustMakeProgress(members.length, alive + leaving, provenDead) &&
+        (alive === 0 || mustMakeProgress(members.length - leaving, alive, provenDead));
     });
   }
 }

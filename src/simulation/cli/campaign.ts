@@ -11,13 +11,13 @@ import {
   type CampaignOptions,
   type CampaignPlan,
   type CampaignState,
+  type KeptRun,
   nthSeed,
 } from "./campaign_plan.ts";
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
-import { keepRun } from "./keep_run.ts";
 import { baselineCosts, readCosts } from "./reference_costs.ts";
 import { SAVED_RUN } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
@@ -26,8 +26,8 @@ import { Yielder } from "./yielder.ts";
 
 export type { CampaignOptions };
 
-/** Every planted bug is caught within this many runs. */
-const RUNS_UNTIL_CAUGHT = 1000;
+/** The default number of runs with `--bug`; every planted bug is caught within it. */
+const MAX_BUG_RUNS = 1000;
 
 /**
  * Runs a campaign, prints its results, and returns the exit code.
@@ -41,7 +41,9 @@ export async function runCampaign<Run extends FinishedRun>(
   onEnd?: (campaign: Campaign<Run>) => Promise<void>,
 ): Promise<number> {
   if (options.report !== undefined) await checkOutputFile(options.report);
-  const earlier = options.compare === undefined ? null : await readCosts(options.compare, plan);
+  const earlierCosts = options.compare === undefined
+    ? null
+    : await readCosts(options.compare, plan);
   if (options.save !== undefined) await checkOutputFile(options.save, "--save", SAVED_RUN);
   using signals = catchSignals({ terminal });
   const campaign = new Campaign(plan, options, signals.stop);
@@ -51,11 +53,11 @@ export async function runCampaign<Run extends FinishedRun>(
   await campaign.run(printer);
   terminal.progress("");
   const baseline = plan.isDefault ? await baselineCosts(plan) : null;
-  const compared = baseline === null ? [] : compareCosts(tally.costs, baseline);
-  printer.printCostRegression(seed, tally, compared);
+  const comparisons = baseline === null ? [] : compareCosts(tally.costs, baseline);
+  printer.printCostRegression(seed, tally, comparisons);
   printer.printTotals(seed, tally);
   printer.printUncovered(tally);
-  printCosts(tally, { earlier, baseline }, plan, terminal);
+  printCosts(tally, { earlier: earlierCosts, baseline }, plan, terminal);
   await onEnd?.(campaign);
   await keepRun(campaign, terminal);
   printer.printHint(tally, options);
@@ -93,7 +95,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   /** Simulates the runs, and prints violations as they occur. */
   async run(printer: CampaignPrinter<Run>): Promise<void> {
     const plan = this.plan;
-    const { runs = plan.bug === null ? 1 : RUNS_UNTIL_CAUGHT, each } = this.options;
+    const { runs = plan.bug === null ? 1 : MAX_BUG_RUNS, each } = this.options;
     const yielder = new Yielder(this.stop, () => printer.showProgress(this.tally, runs));
     // Without --runs, stop as soon as the bug is caught.
     const stopsWhenCaught = plan.bug !== null && this.options.runs === undefined;
@@ -121,9 +123,9 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     const { seed } = run.options;
     const neverAborted = new AbortController().signal;
     const yielder = new Yielder(neverAborted, () => terminal.progress(`Repeating seed ${seed}`));
-    const repeated = await simulateRun(this.plan, this.plan.run(seed), yielder);
+    const repeatedRun = await simulateRun(this.plan, this.plan.run(seed), yielder);
     terminal.progress("");
-    return repeated!;
+    return repeatedRun!;
   }
 
   /** Returns whether a run violates the property that is expected to catch the planted bug. */
@@ -137,12 +139,12 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
    */
   async *#finishedRuns(runs: number, yielder: Yielder): AsyncGenerator<FinishedRun, void> {
     const { plan: { source }, options: { jobs = navigator.hardwareConcurrency }, stop } = this;
-    const seedOfRun = (i: number) => nthSeed(this.seed, i);
-    using threads = new WorkerPool({ source, seedOf: seedOfRun, runs, jobs, stop });
+    const getSeed = (i: number) => nthSeed(this.seed, i);
+    using pool = new WorkerPool({ source, seedOf: getSeed, runs, jobs, stop });
     while (await yielder.maybeYield()) {
-      const batch = threads.take();
+      const batch = pool.take();
       if (batch === undefined) {
-        const seed = threads.claim();
+        const seed = pool.claim();
         if (seed === null) return;
         const run = await simulateRun(this.plan, this.plan.run(seed), yielder);
         if (run === null) return;
@@ -165,4 +167,33 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
       this.failed = run;
     }
   }
+}
+
+/**
+ * Selects a run (the first that failed, or else the last), and shrinks, saves and reports it as the
+ * options request.
+ */
+export async function keepRun<Run extends FinishedRun>(
+  campaign: CampaignState<Run>,
+  terminal: Terminal,
+): Promise<void> {
+  const { options: { shrink, save, report, history, seconds = false }, plan, failed, last, stop } =
+    campaign;
+  // A user who interrupted the campaign won't want to wait for shrinking.
+  const shouldShrink = shrink && failed !== null && !stop.aborted;
+  const writesFiles = [save, report, history].some((file) => file !== undefined);
+  if (!shouldShrink && !writesFiles && !seconds) return;
+  const selected = failed ?? last;
+  if (selected === null) return terminal.print("Nothing was saved: no run finished.");
+  const run = await campaign.completeRun(selected, terminal);
+  let selection: KeptRun<Run> = { run, campaign, plan, isShrunk: false };
+  if (shouldShrink) {
+    const { shrinkRun } = await import("./shrink_run.ts");
+    selection = await shrinkRun(selection, terminal);
+  }
+  if (save !== undefined) {
+    const { saveRun } = await import("./save_run.ts");
+    await saveRun(save, selection, terminal);
+  }
+  await selection.plan.writeArtifacts(selection, terminal);
 }

@@ -13,7 +13,7 @@ import type { FinishedRun } from "./finished_run.ts";
 import { seedFrom, warnIfOtherVersion } from "./replay_command.ts";
 
 /** The value of `--bug` that lists all planted bugs. */
-const LIST = "list";
+const LIST_BUGS = "list";
 
 /** Returns the parsers for the options of a campaign. */
 export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
@@ -41,7 +41,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
     each: toggle(["--each"], "Print each run, with its hash"),
     bug: maybe(
       "--bug",
-      word({ metavar: "NAME", noun: "bug", known: [...bugs.keys(), LIST] }),
+      word({ metavar: "NAME", noun: "bug", known: [...bugs.keys(), LIST_BUGS] }),
       "Run the protocol with a planted bug; list explains all of them",
     ),
     compare: maybe(
@@ -105,7 +105,7 @@ export async function runSimulateCommand<
   load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
   legacyDefaults: readonly string[] = [],
 ): Promise<number> {
-  if (options.bug === LIST) return listBugs([...bugs.values()], terminal);
+  if (options.bug === LIST_BUGS) return listBugs([...bugs.values()], terminal);
   warnIfOtherVersion(options.seedFrom, terminal);
   if (options.replay !== undefined) {
     const { replayRun } = await import("./replay_run.ts");

@@ -64,7 +64,7 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   /** Properties that are checked and reported, but whose violation doesn't fail the run. */
   readonly notDemanded?: readonly string[];
   /** Writes the report and the logs of a run, if the user asked for them. */
-  writeArtifacts(kept: KeptRun<Run>, terminal: Terminal): Promise<void>;
+  writeArtifacts(selection: KeptRun<Run>, terminal: Terminal): Promise<void>;
 
   /** The fault counts, all zero. */
   readonly zeroCounts: FaultCountsOf<Run>;
@@ -128,11 +128,11 @@ export interface CampaignOptions {
   readonly history?: string | undefined;
   /** The file for an HTML report. */
   readonly report?: string | undefined;
-  /** Whether to print the run's timeline. */
+  /** Whether to print the run's timeline (`--timeline`, or `--seconds` for a network path). */
   readonly seconds?: boolean;
 }
 
-/** A campaign as the code that saves and reports its runs sees it. */
+/** The part of a campaign that saving and reporting a run need. */
 export interface CampaignState<Run extends FinishedRun> {
   readonly plan: CampaignPlan<Run>;
   readonly options: CampaignOptions;

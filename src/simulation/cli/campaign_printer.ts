@@ -14,10 +14,10 @@ import { replayCommand } from "./replay_command.ts";
 import { neverHappened, type SimulationTally } from "./simulation_tally.ts";
 
 /**
- * At most this many violations of each promised property are printed, and one of any other
+ * At most this many violations of each required property are printed, and one of any other
  * property.
  */
-const SHOWN_MAX = 5;
+const MAX_PRINTED_VIOLATIONS = 5;
 
 /**
  * A default swarm of this many runs is expected to trigger every fault and hit every coverage
@@ -29,7 +29,7 @@ const FULL_COVERAGE_RUNS = 1000;
 export class CampaignPrinter<Run extends FinishedRun> {
   readonly #plan: CampaignPlan<Run>;
   readonly #terminal: Terminal;
-  readonly #shown = new Map<string, number>();
+  readonly #violationCounts = new Map<string, number>();
 
   constructor(plan: CampaignPlan<Run>, terminal: Terminal) {
     this.#plan = plan;
@@ -44,9 +44,11 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   showProgress({ runs, violations, runsPerMinute }: SimulationTally, totalRuns: number): void {
-    const of = totalRuns === Infinity ? "" : ` of ${grouped(totalRuns)}`;
+    const totalSuffix = totalRuns === Infinity ? "" : ` of ${grouped(totalRuns)}`;
     this.#terminal.progress(
-      `${grouped(runs)}${of} runs, ${violations} violations, ${grouped(runsPerMinute)} runs per ` +
+      `${grouped(runs)}${totalSuffix} runs, ${violations} violations, ${
+        grouped(runsPerMinute)
+      } runs per ` +
         "minute",
     );
   }
@@ -81,9 +83,9 @@ export class CampaignPrinter<Run extends FinishedRun> {
     { property, witness }: FoundViolation,
     promised: boolean,
   ): void {
-    const count = (this.#shown.get(property) ?? 0) + 1;
-    this.#shown.set(property, count);
-    if (count > (promised ? SHOWN_MAX : 1)) return;
+    const count = (this.#violationCounts.get(property) ?? 0) + 1;
+    this.#violationCounts.set(property, count);
+    if (count > (promised ? MAX_PRINTED_VIOLATIONS : 1)) return;
     const terminal = this.#terminal;
     const replay = replayCommand(this.#plan, seed);
     terminal.event({ event: "violation", seed, property, witness, replay, promised, traceHash });
@@ -91,7 +93,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
     terminal.result(`seed ${seed}: ${property} ${outcome}: ${witness}.`);
     this.#plan.explain?.(witness, terminal);
     if (promised) terminal.result(`  ${terminal.dim(replay)}`);
-    if (promised && count === SHOWN_MAX) {
+    if (promised && count === MAX_PRINTED_VIOLATIONS) {
       terminal.print(`More violations of ${property} are counted, but not shown.`);
     }
   }
@@ -100,17 +102,19 @@ export class CampaignPrinter<Run extends FinishedRun> {
   printCostRegression(
     seed: number,
     tally: SimulationTally<Run>,
-    compared: readonly ComparedCost[],
+    comparisons: readonly ComparedCost[],
   ): void {
-    const pValueOf = ({ change }: ComparedCost) => change?.isMore ? change.chance : 1;
-    const [worst] = compared.toSorted((one, other) => pValueOf(one) - pValueOf(other));
+    const getPValue = ({ change }: ComparedCost) => change?.isMore ? change.chance : 1;
+    const [worst] = comparisons.toSorted((a, b) => getPValue(a) - getPValue(b));
     if (worst === undefined || !worst.change?.isMore) return;
     const plan = this.#plan;
     const terminal = this.#terminal;
     const property = "costs";
-    const { kind, now: { runs }, change: { value, runs: high, expected } } = worst;
+    const { kind, now: { runs }, change: { value, runs: highCostRuns, expected } } = worst;
     const witness =
-      `in ${grouped(high)} of ${grouped(runs)} runs, against ${grouped(Math.round(expected))} in ` +
+      `in ${grouped(highCostRuns)} of ${grouped(runs)} runs, against ${
+        grouped(Math.round(expected))
+      } in ` +
       `the baseline, this was above ${value}: ${plan.costs[kind] ?? kind}`;
     const replay = replayCommand(plan, seed, plan.settings, tally.runs);
     const { traceHash } = tally;
@@ -137,16 +141,16 @@ export class CampaignPrinter<Run extends FinishedRun> {
 
   printTotals(seed: number, tally: SimulationTally<Run>): void {
     const { protocol, order, bug } = this.#plan;
-    this.#terminal.event(this.#totals(seed, tally));
+    this.#terminal.event(this.#createTotalsEvent(seed, tally));
     // The bug and the order together could be too wide for a terminal, and the first line names
     // both.
     const header = ["", bug?.name ?? order ?? protocol];
     const styles = { alignRight: [1], styleHeader: this.#terminal.bold };
-    this.#terminal.result(formatTable(header, this.#rows(seed, tally), styles));
+    this.#terminal.result(formatTable(header, this.#createTotalsRows(seed, tally), styles));
   }
 
   /** Returns the totals as a JSON event. */
-  #totals(seed: number, tally: SimulationTally<Run>) {
+  #createTotalsEvent(seed: number, tally: SimulationTally<Run>) {
     const { protocol, order, bug, isSwarm } = this.#plan;
     return {
       event: "simulation",
@@ -166,16 +170,16 @@ export class CampaignPrinter<Run extends FinishedRun> {
       violationsOf: Object.fromEntries(tally.violationsOf),
       swarm: isSwarm,
       bug: bug?.name ?? null,
-      neverHappened: this.#uncovered(tally),
+      neverHappened: this.#findUncovered(tally),
       costs: tally.costs.stats,
       ...this.#plan.fields?.(tally),
     };
   }
 
   /** Returns the totals as table rows. */
-  #rows(seed: number, tally: SimulationTally<Run>): string[][] {
+  #createTotalsRows(seed: number, tally: SimulationTally<Run>): string[][] {
     const count = (value: number) => value === 0 ? "0" : this.#terminal.red(grouped(value));
-    const happened: [string, number][] = [
+    const countRows: [string, number][] = [
       ...[...tally.notPromised].map(([property, runs]): [string, number] => [
         `runs without ${property} (not promised)`,
         runs,
@@ -191,14 +195,14 @@ export class CampaignPrinter<Run extends FinishedRun> {
       ["events", grouped(tally.events)],
       ["virtual time", `${grouped(Math.round(tally.virtualSeconds))} s`],
       ["times real time", grouped(tally.timesRealTime)],
-      ...withoutZeros(happened).map(([name, times]) => [name, grouped(times)]),
+      ...removeZeroRows(countRows).map(([name, occurrences]) => [name, grouped(occurrences)]),
       ["trace hash", tally.traceHash],
     ];
   }
 
   /** Lists the faults and coverage points that no run reached. */
   printUncovered(tally: SimulationTally<Run>): void {
-    const uncovered = this.#uncovered(tally) ?? [];
+    const uncovered = this.#findUncovered(tally) ?? [];
     if (uncovered.length === 0) return;
     const lines = [`Never happened in these ${grouped(tally.runs)} runs:`, ...uncovered];
     this.#terminal.result(lines.join("\n  "));
@@ -208,36 +212,36 @@ export class CampaignPrinter<Run extends FinishedRun> {
    * Returns the faults and coverage points that no run reached. Returns undefined if the list would
    * be meaningless: there were too few runs, or options or a planted bug may rule some of them out.
    */
-  #uncovered(tally: SimulationTally<Run>): string[] | undefined {
+  #findUncovered(tally: SimulationTally<Run>): string[] | undefined {
     const { isDefault, bug } = this.#plan;
     if (!isDefault || bug !== null || tally.runs < FULL_COVERAGE_RUNS) return undefined;
     return neverHappened(this.#plan, tally);
   }
 
   printHint(tally: SimulationTally<Run>, options: CampaignOptions): void {
-    this.#terminal.print(this.#hint(tally, options));
+    this.#terminal.print(this.#chooseHint(tally, options));
   }
 
-  #hint(
+  #chooseHint(
     { runs, failedRuns, violations, faults }: SimulationTally<Run>,
     options: CampaignOptions,
   ): string {
     const { bug, isSwarm, hintIfFailed, suggestedFaultOptions } = this.#plan;
-    const these = runs === 1 ? "this run" : `these ${grouped(runs)} runs`;
+    const runsText = runs === 1 ? "this run" : `these ${grouped(runs)} runs`;
     if (runs === 0) return "No run was finished.";
     if (failedRuns > 0) return hintIfFailed ?? hintAfterFailure(options);
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";
-    if (bug !== null) return `The bug wasn't caught in ${these}.`;
+    if (bug !== null) return `The bug wasn't caught in ${runsText}.`;
     if (!this.#plan.hadNoFaults(faults)) {
       return "No run violated a property; --bug list shows planted bugs that do.";
     }
     return isSwarm
-      ? `There were no faults in ${these}, so little was tested: try --runs 1000.`
+      ? `There were no faults in ${runsText}, so little was tested: try --runs 1000.`
       : `There were no faults, so little was tested: try ${suggestedFaultOptions}.`;
   }
 }
 
-/** Suggests the next step for a failed run that the options haven't taken yet. */
+/** Suggests the next step after a failed run, skipping those that the options already include. */
 function hintAfterFailure({ shrink, report, save }: CampaignOptions): string {
   if (!shrink) {
     return "To look for a smaller run that fails, add --shrink to the command below a violation; for " +
@@ -249,15 +253,17 @@ function hintAfterFailure({ shrink, report, save }: CampaignOptions): string {
     : `After a fix, repeat the smaller run with --replay ${save}.`;
 }
 
-/** Removes the rows whose count is zero, except those that have an indented row with a count. */
-function withoutZeros(rows: readonly [name: string, count: number][]): [string, number][] {
-  const isPart = ([name]: readonly [string, number]) => name.startsWith(" ");
+/** Removes the rows whose count is zero, unless an indented row below them has a nonzero count. */
+function removeZeroRows(rows: readonly [name: string, count: number][]): [string, number][] {
+  const isSubRow = ([name]: readonly [string, number]) => name.startsWith(" ");
   return rows.filter(([name, count], i) => {
     if (count > 0) return true;
-    if (isPart([name, count])) return false;
-    const following = rows.slice(i + 1);
-    const end = following.findIndex((row) => !isPart(row));
-    return following.slice(0, end < 0 ? following.length : end).some(([, part]) => part > 0);
+    if (isSubRow([name, count])) return false;
+    const followingRows = rows.slice(i + 1);
+    const end = followingRows.findIndex((row) => !isSubRow(row));
+    return followingRows.slice(0, end < 0 ? followingRows.length : end).some(([, subCount]) =>
+      subCount > 0
+    );
   });
 }
 

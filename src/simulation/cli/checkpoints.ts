@@ -5,7 +5,7 @@ import type { SavedRun } from "../host/trace_file.ts";
 import type { Yielder } from "./yielder.ts";
 
 /** The largest number of checkpoints in a run. */
-const CHECKPOINTS_MAX = 128;
+const MAX_CHECKPOINTS = 128;
 
 /** A simulation that exposes its progress. */
 export interface TracedSimulation {
@@ -18,17 +18,19 @@ export interface TracedSimulation {
 
 /** Returns the number of events between two checkpoints of a run with `events` events. */
 export function checkpointInterval(events: number): number {
-  return Math.max(1, Math.ceil(events / CHECKPOINTS_MAX));
+  return Math.max(1, Math.ceil(events / MAX_CHECKPOINTS));
 }
 
-/** Runs a simulation to its end, and returns its trace hash after every `every` events. */
+/** Runs a simulation to its end, and returns its trace hash after every `intervalEvents` events. */
 export async function recordCheckpoints(
   simulation: TracedSimulation,
-  every: number,
+  intervalEvents: number,
   yielder: Yielder,
 ): Promise<string> {
   const hashes: string[] = [];
-  for (; !simulation.advance(every); await yielder.maybeYield()) hashes.push(simulation.traceHash);
+  for (; !simulation.advance(intervalEvents); await yielder.maybeYield()) {
+    hashes.push(simulation.traceHash);
+  }
   return hashes.join(" ");
 }
 
@@ -38,11 +40,11 @@ export async function lastMatchingTime(
   { every, hashes }: SavedRun["marks"],
   yielder: Yielder,
 ): Promise<Millis> {
-  let sameMs = 0;
+  let lastMatchMs = 0;
   for (const hash of hashes.split(" ")) {
     if (simulation.advance(every) || simulation.traceHash !== hash) break;
-    sameMs = simulation.virtualMs;
+    lastMatchMs = simulation.virtualMs;
     await yielder.maybeYield();
   }
-  return sameMs;
+  return lastMatchMs;
 }

@@ -10,7 +10,7 @@ import { hypergeometricTail } from "./hypergeometric.ts";
 /** The probability that two campaigns of an unchanged protocol are reported as different. */
 const FALSE_ALARM_PROBABILITY = 1e-9;
 
-/** One kind of cost in two campaigns. */
+/** One kind of cost in two campaigns. The field names are part of the JSON output. */
 export interface ComparedCost {
   readonly kind: string;
   readonly now: CostStats;
@@ -19,7 +19,10 @@ export interface ComparedCost {
   readonly change: CostChange | null;
 }
 
-/** A significant change in the number of runs with a high cost. */
+/**
+ * A significant change in the number of runs with a high cost. The field names are part of the JSON
+ * output.
+ */
 export interface CostChange {
   readonly isMore: boolean;
   /** The threshold above which the cost counts as high. */
@@ -36,15 +39,15 @@ export interface CostChange {
  * Compares each cost that both campaigns measured. Only the runs that measured a cost are counted,
  * so a change shows even in a cost that few runs have.
  */
-export function compareCosts(tally: CostTally, earlier: CampaignCosts): ComparedCost[] {
+export function compareCosts(tally: CostTally, earlierCosts: CampaignCosts): ComparedCost[] {
   const { stats } = tally;
-  const kinds = Object.keys(stats).filter((kind) => Object.hasOwn(earlier, kind));
-  const tests = 2 * sumBy(kinds, (kind) => earlier[kind]!.above.length);
+  const kinds = Object.keys(stats).filter((kind) => Object.hasOwn(earlierCosts, kind));
+  const testCount = 2 * sumBy(kinds, (kind) => earlierCosts[kind]!.above.length);
   return kinds.map((kind) => {
     const now = stats[kind]!;
-    const before = earlier[kind]!;
+    const before = earlierCosts[kind]!;
     let change: CostChange | null = null;
-    let lowestPValue = FALSE_ALARM_PROBABILITY / tests;
+    let lowestPValue = FALSE_ALARM_PROBABILITY / testCount;
     for (const [value, runsBefore] of before.above) {
       const runs = tally.above(kind, value);
       const marked = runs + runsBefore;

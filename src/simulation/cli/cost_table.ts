@@ -1,5 +1,6 @@
 /** Prints the costs of a campaign next to those of an earlier campaign or the baseline. */
 
+import { sumBy } from "../../base/sum.ts";
 import { formatTable } from "../../base/table.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
@@ -8,10 +9,10 @@ import type { CampaignCosts } from "./cost_tally.ts";
 import type { SimulationTally } from "./simulation_tally.ts";
 
 /** Shorter campaigns don't print the table. */
-const RUNS_MIN = 1000;
+const MIN_RUNS_FOR_TABLE = 1000;
 
 /** The costs to compare with. */
-interface References {
+interface ReferenceCosts {
   /** The campaign that `--compare` names. */
   readonly earlier: CampaignCosts | null;
   /** The baseline, if this is a default swarm. */
@@ -25,35 +26,38 @@ interface References {
  */
 export function printCosts(
   { costs: tally, runs }: SimulationTally,
-  { earlier, baseline }: References,
+  { earlier, baseline }: ReferenceCosts,
   { costs }: { readonly costs: Readonly<Record<string, string>> },
   terminal: Terminal,
 ): void {
   const { stats } = tally;
   const reference = earlier ?? baseline;
-  const compared = reference === null ? [] : compareCosts(tally, reference);
-  if (earlier !== null) terminal.event({ event: "comparison", runs, costs: compared });
-  if (earlier === null && runs < RUNS_MIN || Object.keys(stats).length === 0) return;
+  const comparisons = reference === null ? [] : compareCosts(tally, reference);
+  if (earlier !== null) terminal.event({ event: "comparison", runs, costs: comparisons });
+  if (earlier === null && runs < MIN_RUNS_FOR_TABLE || Object.keys(stats).length === 0) return;
   const header = [
     "median",
     "p95",
     ...(reference === null ? [] : [earlier === null ? "baseline" : "before", "p95", ""]),
     "costs of a run",
   ];
-  const rows: CostRow[] = groupCosts(Object.keys(stats), costs).map((named) => {
-    const { median, p95 } = stats[named.kind]!;
-    const { before, change } = compared.find(({ kind }) => kind === named.kind) ?? {};
+  const rows: CostRow[] = groupCosts(Object.keys(stats), costs).map((describedCost) => {
+    const { median, p95 } = stats[describedCost.kind]!;
+    const { before, change } = comparisons.find(({ kind }) => kind === describedCost.kind) ?? {};
     const beforeCells = before === undefined ? ["", ""] : [before.median, before.p95].map(String);
     const changeCell = change ? (change.isMore ? "more" : "less") : "";
     const cells = [median, p95].map(String);
-    return { ...named, cells: reference === null ? cells : [...cells, ...beforeCells, changeCell] };
+    return {
+      ...describedCost,
+      cells: reference === null ? cells : [...cells, ...beforeCells, changeCell],
+    };
   });
   terminal.result("");
   terminal.result(formatTable(header, layOutRows(header, rows, terminal), {
     alignRight: reference === null ? [0, 1] : [0, 1, 2, 3],
     styleHeader: terminal.bold,
   }));
-  if (compared.some(({ change }) => change !== null)) {
+  if (comparisons.some(({ change }) => change !== null)) {
     terminal.print('"more" and "less" are statistically significant.');
   }
 }
@@ -61,32 +65,35 @@ export function printCosts(
 /** A cost and its description. */
 interface DescribedCost {
   readonly kind: string;
-  /** The runs in which the cost is measured, if other costs share them. */
+  /** The kind of run in which the cost is measured, if other costs share that kind. */
   readonly heading: string | null;
   readonly description: string;
 }
 
-/** The parenthesis at the end of a cost's description. */
-const GROUP = / \(([^()]+)\)$/;
+/** Matches the parenthesized suffix of a cost's description. */
+const GROUP_SUFFIX = / \(([^()]+)\)$/;
 
 /**
- * Returns the costs in the order of their descriptions. A closing parenthesis that several
+ * Returns the costs in the order of their descriptions. A parenthesized suffix that several
  * descriptions share becomes their heading.
  */
 function groupCosts(
   kinds: readonly string[],
   costs: Readonly<Record<string, string>>,
 ): DescribedCost[] {
-  const known = Object.keys(costs).filter((kind) => kinds.includes(kind));
-  const all = [...known, ...kinds.filter((kind) => !known.includes(kind))];
-  const groupOf = (kind: string) => GROUP.exec(costs[kind] ?? "")?.[1] ?? null;
-  return all.map((kind) => {
+  const describedKinds = Object.keys(costs).filter((kind) => kinds.includes(kind));
+  const orderedKinds = [
+    ...describedKinds,
+    ...kinds.filter((kind) => !describedKinds.includes(kind)),
+  ];
+  const getGroup = (kind: string) => GROUP_SUFFIX.exec(costs[kind] ?? "")?.[1] ?? null;
+  return orderedKinds.map((kind) => {
     const description = costs[kind] ?? kind;
-    const group = groupOf(kind);
+    const group = getGroup(kind);
     const isShared = group !== null &&
-      all.filter((reference) => groupOf(reference) === group).length > 1;
+      orderedKinds.filter((otherKind) => getGroup(otherKind) === group).length > 1;
     return isShared
-      ? { kind, heading: group, description: description.replace(GROUP, "") }
+      ? { kind, heading: group, description: description.replace(GROUP_SUFFIX, "") }
       : { kind, heading: null, description };
   });
 }
@@ -105,21 +112,24 @@ function layOutRows(
   rows: readonly CostRow[],
   terminal: Terminal,
 ): string[][] {
-  const columns = header.slice(0, -1).map((name, column) =>
+  const columnWidths = header.slice(0, -1).map((name, column) =>
     Math.max(name.length, ...rows.map(({ cells }) => cells[column]!.length))
   );
-  const start = columns.reduce((sum, column) => sum + column + 2, 0);
-  const blank = columns.map(() => "");
+  const descriptionColumn = sumBy(columnWidths, (width) => width + 2);
+  const blankCells = columnWidths.map(() => "");
   return rows.flatMap(({ cells, heading, description }, i) => {
     const indent = heading === null ? "" : "  ";
-    const styled = cells.map((cell) => /^[a-z]/.test(cell) ? terminal.red(cell) : cell);
+    const styledCells = cells.map((cell) => /^[a-z]/.test(cell) ? terminal.red(cell) : cell);
     // Continuation lines are indented by two more columns, so wrap all lines that much earlier.
-    const lines = wrapWords(description, start + indent.length + 2, terminal.width).split("\n");
-    const isNew = heading !== null && heading !== rows[i - 1]?.heading;
+    const lines = wrapWords(description, descriptionColumn + indent.length + 2, terminal.width)
+      .split("\n");
+    const startsGroup = heading !== null && heading !== rows[i - 1]?.heading;
     return [
-      ...(isNew ? [[...blank, heading]] : []),
+      ...(startsGroup ? [[...blankCells, heading]] : []),
       ...lines.map((line, j) =>
-        j === 0 ? [...styled, indent + line] : [...blank, `${indent}  ${line.trimStart()}`]
+        j === 0
+          ? [...styledCells, indent + line]
+          : [...blankCells, `${indent}  ${line.trimStart()}`]
       ),
     ];
   });

@@ -3,6 +3,7 @@
  * percentile, and the number of runs above several thresholds, by which campaigns are compared.
  */
 
+import { sum } from "../../base/sum.ts";
 import type { Costs } from "../simulator/costs.ts";
 
 /** The statistics of one kind of cost, as written to JSON. */
@@ -21,24 +22,23 @@ export type CampaignCosts = Readonly<Record<string, CostStats>>;
 /**
  * Costs are rounded to three significant digits, so that a campaign of any length fits into memory.
  */
-const DIGITS = 3;
+const SIGNIFICANT_DIGITS = 3;
 
 /** The quantiles that serve as thresholds. */
 const QUANTILES = [0.5, 0.75, 0.9, 0.95, 0.99] as const;
 
 /** A histogram of each kind of cost. */
 export class CostTally {
-  readonly #kinds = new Map<string, Map<number, number>>();
+  readonly #histograms = new Map<string, Map<number, number>>();
 
   /**
-   * Adds the costs of a run. It skips infinite ratios, which arise when the network gives nothing
-   * to divide by.
+   * Adds the costs of a run. Non-finite costs, which result from a division by zero, are skipped.
    */
   add(costs: Costs): void {
     for (const [kind, cost] of Object.entries(costs)) {
       if (!Number.isFinite(cost)) continue;
-      const counts = this.#kinds.getOrInsertComputed(kind, () => new Map());
-      const value = Number(cost.toPrecision(DIGITS));
+      const counts = this.#histograms.getOrInsertComputed(kind, () => new Map());
+      const value = Number(cost.toPrecision(SIGNIFICANT_DIGITS));
       counts.set(value, (counts.get(value) ?? 0) + 1);
     }
   }
@@ -46,28 +46,32 @@ export class CostTally {
   /** Returns the number of runs whose cost was above `value`. */
   above(kind: string, value: number): number {
     let runs = 0;
-    for (const [cost, count] of this.#kinds.get(kind) ?? []) if (cost > value) runs += count;
+    for (const [cost, count] of this.#histograms.get(kind) ?? []) if (cost > value) runs += count;
     return runs;
   }
 
   /** The statistics of each kind of cost, in order of first appearance. */
   get stats(): CampaignCosts {
     return Object.fromEntries(
-      [...this.#kinds].map(([kind, counts]) => [kind, computeStats(counts)]),
+      [...this.#histograms].map(([kind, counts]) => [kind, computeStats(counts)]),
     );
   }
 }
 
 function computeStats(counts: ReadonlyMap<number, number>): CostStats {
-  const sorted = [...counts].sort(([one], [other]) => one - other);
-  const runs = sorted.reduce((sum, [, count]) => sum + count, 0);
+  const sorted = [...counts].sort(([a], [b]) => a - b);
+  const runs = sum(counts.values());
   const above = new Map<number, number>();
   const values: number[] = [];
   let cumulative = 0;
-  let next = 0;
+  let quantileIndex = 0;
   for (const [value, count] of sorted) {
     cumulative += count;
-    for (; next < QUANTILES.length && cumulative >= QUANTILES[next]! * runs; next++) {
+    for (
+      ;
+      quantileIndex < QUANTILES.length && cumulative >= QUANTILES[quantileIndex]! * runs;
+      quantileIndex++
+    ) {
       values.push(value);
       above.set(value, runs - cumulative);
     }

@@ -9,7 +9,7 @@ import { runInSlices, type Yielder } from "./yielder.ts";
 
 /** The verdict on a run, with at most one violation of each property. */
 export interface SimulationVerdict {
-  /** Violations of promised properties. */
+  /** Violations of required properties. */
   readonly violations: readonly FoundViolation[];
   /** Violations of other properties, which don't fail the run. */
   readonly notDemanded: readonly FoundViolation[];
@@ -76,13 +76,13 @@ async function simulateAndCheck<Run extends FinishedRun>(
   yielder: Yielder,
 ): Promise<Run | null> {
   const { coveragePoints } = plan;
-  const before = coveragePoints.map(({ hits }) => hits);
+  const initialHits = coveragePoints.map(({ hits }) => hits);
   const startedAt = performance.now();
   const simulation = plan.simulate(options);
   const setUpMs = performance.now() - startedAt;
-  const slicesMs = await runInSlices(simulation, yielder);
-  if (slicesMs === null) return null;
-  const coverageHits = coveragePoints.map(({ hits }, i) => hits - before[i]!);
+  const simulationMs = await runInSlices(simulation, yielder);
+  if (simulationMs === null) return null;
+  const coverageHits = coveragePoints.map(({ hits }, i) => hits - initialHits[i]!);
   const result = simulation.result();
   const verdict = plan.check(options, result);
   return {
@@ -90,13 +90,13 @@ async function simulateAndCheck<Run extends FinishedRun>(
     result,
     verdict,
     coverageHits,
-    tookMs: setUpMs + slicesMs,
+    tookMs: setUpMs + simulationMs,
   } as unknown as Run;
 }
 
 /**
- * Returns the violations that the simulator detects itself, because no history shows them: a healed
- * world that didn't settle, and an internal defect.
+ * Returns the violations that the simulator detects itself, because no history shows them: a system
+ * that didn't recover after healing, and an internal defect.
  */
 export function simulatorViolations(
   { unsettled = null, defect = null }: { unsettled?: string | null; defect?: string | null },

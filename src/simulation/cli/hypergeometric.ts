@@ -11,11 +11,11 @@
  * ```
  */
 
-/** From this `n` on, Stirling's series is exact to ten digits. */
-const STIRLING_MIN = 16;
+/** From this `n` on, Stirling's series is accurate to ten digits. */
+const STIRLING_THRESHOLD = 16;
 
-/** The sum ends when a term is below this fraction of it. */
-const NEGLIGIBLE = 1e-12;
+/** Summation stops when a term is below this fraction of the sum. */
+const RELATIVE_TOLERANCE = 1e-12;
 
 /**
  * Returns the probability that a random sample from `all` items contains at least `found` of the
@@ -30,11 +30,11 @@ export function hypergeometricTail(
     lnBinomial(marked, found) + lnBinomial(all - marked, sample - found) - lnBinomial(all, sample),
   );
   let sum = 0;
-  for (let count = found; term > sum * NEGLIGIBLE; count++) {
+  for (let count = found; term > sum * RELATIVE_TOLERANCE; count++) {
     sum += term;
-    const taken = count + 1;
-    const left = all - marked - sample + count + 1;
-    term *= (marked - count) * (sample - count) / (taken * left);
+    const markedInSample = count + 1;
+    const unmarkedOutsideSample = all - marked - sample + count + 1;
+    term *= (marked - count) * (sample - count) / (markedInSample * unmarkedOutsideSample);
   }
   return Math.min(1, sum);
 }
@@ -45,7 +45,7 @@ function lnBinomial(n: number, k: number): number {
 }
 
 function lnFactorial(n: number): number {
-  if (n < STIRLING_MIN) {
+  if (n < STIRLING_THRESHOLD) {
     let product = 1;
     for (let factor = 2; factor <= n; factor++) product *= factor;
     return Math.log(product);

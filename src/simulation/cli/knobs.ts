@@ -48,8 +48,8 @@ type KnobOptions<Table extends KnobTable> = {
 export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<Table> {
   const options = Object.values(table).map((knob) => {
     const parser = createParser(knob.kind);
-    const statesDefault = knob.help.includes("(default: ");
-    const help = statesDefault
+    const helpStatesDefault = knob.help.includes("(default: ");
+    const help = helpStatesDefault
       ? knob.help
       : `${knob.help} (default: ${parser.format(knob.default)})`;
     const name = knob.formerFlag === undefined ? knob.flag : renamed(knob.flag, knob.formerFlag);
@@ -80,7 +80,7 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
     case "share":
       return percentage();
     case "switch":
-      return ON_OR_OFF;
+      return SWITCH_PARSER;
     case "bit-rate":
       return bitRate();
     case "interval":
@@ -94,7 +94,7 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
   }
 }
 
-const ON_OR_OFF = valueParser({
+const SWITCH_PARSER = valueParser({
   metavar: "SWITCH",
   example: "on",
   parse(text) {
@@ -105,7 +105,7 @@ const ON_OR_OFF = valueParser({
   complete: () => ["on", "off"],
 });
 
-interface Entry {
+interface KnobEntry {
   /** The knob's key in its table. */
   readonly key: string;
   readonly knob: Knob;
@@ -115,7 +115,7 @@ interface Entry {
 /** All knobs of one simulator. */
 export class KnobSet<Run extends AnyRun> {
   /** By flag, in the order of the help. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, KnobEntry>();
 
   constructor(...tables: readonly KnobTable[]) {
     for (const [key, knob] of tables.flatMap((table) => Object.entries(table))) {
@@ -193,6 +193,6 @@ export function checkDelays(
   },
 ): void {
   if (min !== undefined && mean !== undefined && mean < min) {
-    throw new UsageError("--delay-mean: is below --delay-min");
+    throw new UsageError("--delay-mean must not be below --delay-min");
   }
 }

@@ -5,7 +5,7 @@ import { readTextFile } from "../../os/files.ts";
 import type { CampaignCosts } from "./cost_tally.ts";
 
 /** Large enough for the output of a campaign with `--each`. */
-const LONGEST_FILE_BYTES = 2 ** 26;
+const MAX_FILE_BYTES = 2 ** 26;
 
 /** Two campaigns are comparable if these fields are equal. */
 interface CampaignKind {
@@ -28,10 +28,10 @@ export async function baselineCosts(
 /**
  * Reads the costs of the last campaign in a file with the output of `--json`.
  *
- * @throws {UsageError} if there is none of this protocol and order.
+ * @throws {UsageError} if the file has no campaign of this protocol and order.
  */
 export async function readCosts(path: string, kind: CampaignKind): Promise<CampaignCosts> {
-  const text = await readTextFile(path, LONGEST_FILE_BYTES).catch((error) => {
+  const text = await readTextFile(path, MAX_FILE_BYTES).catch((error) => {
     throw inputError(error, "--compare");
   });
   return parseCosts(text, path, kind);
@@ -40,7 +40,7 @@ export async function readCosts(path: string, kind: CampaignKind): Promise<Campa
 /**
  * Returns the costs of the last campaign in the output of `--json`.
  *
- * @throws {UsageError} if there is none of this protocol and order.
+ * @throws {UsageError} if the text has no campaign of this protocol and order.
  */
 export function parseCosts(
   text: string,
@@ -68,7 +68,7 @@ function parseLine(line: string, location: string): Readonly<Record<string, unkn
   } catch {
     // Don't skip the line: if it is the last campaign, an earlier one would be used in its place.
     throw new UsageError(
-      `--compare: ${location}: expected one JSON object a line, as --json writes`,
+      `--compare: ${location}: expected one JSON object per line, as --json writes`,
     );
   }
 }

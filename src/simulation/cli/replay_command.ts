@@ -1,6 +1,6 @@
 /**
- * Builds the command that replays a run. A seed's meaning changes with the swarm and the protocol,
- * so the command includes the version that produced it.
+ * Builds the command that replays a run. The same seed may produce a different run in another
+ * version, so the command includes the version.
  */
 
 import { maybe } from "../../cli/options.ts";
@@ -12,7 +12,7 @@ import { commandLine } from "../../os/shell_quote.ts";
 import type { CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 
-/** The option that carries that version. */
+/** The parser of `--seed-from`, which carries the version. */
 export const seedFrom = maybe(
   "--seed-from",
   valueParser({ metavar: "VERSION", example: "0.1.0", parse: parseVersion, format: String }),
@@ -39,10 +39,10 @@ export function replayCommand<Run extends FinishedRun>(
   runs = plan.bug === null ? null : 1,
 ): string {
   const { protocol, mode, order, bug, file } = plan;
-  const start = ["mpcomm", "simulate", protocol, ...(mode === undefined ? [] : [mode])];
-  if (file !== undefined) return commandLine([...start, "--replay", file]);
+  const prefix = ["mpcomm", "simulate", protocol, ...(mode === undefined ? [] : [mode])];
+  if (file !== undefined) return commandLine([...prefix, "--replay", file]);
   return commandLine([
-    ...start,
+    ...prefix,
     "--seed",
     String(seed),
     ...(order === undefined ? [] : ["--order", order]),
@@ -55,9 +55,9 @@ export function replayCommand<Run extends FinishedRun>(
 }
 
 /** Warns if the seed comes from another version. */
-export function warnIfOtherVersion(from: string | undefined, terminal: Terminal): void {
-  if (from === undefined || from === SEED_VERSION) return;
+export function warnIfOtherVersion(seedVersion: string | undefined, terminal: Terminal): void {
+  if (seedVersion === undefined || seedVersion === SEED_VERSION) return;
   terminal.warn(
-    `the seed comes from version ${from}, and may mean a different run in this one, ${SEED_VERSION}`,
+    `the seed comes from version ${seedVersion}, and may mean a different run in this one, ${SEED_VERSION}`,
   );
 }

@@ -58,11 +58,11 @@ export async function replayRun<
   const savedOptions = readOptions(saved, file, command, legacyDefaults);
   rejectConflicts(options, savedOptions);
   const nonRunOptions = Object.entries(options).filter(([name]) => NON_RUN_OPTIONS.has(name));
-  const all: Options = { ...savedOptions, ...Object.fromEntries(nonRunOptions) };
-  const plan = replayPlan(await load(all, saved.topology), saved, file);
+  const mergedOptions: Options = { ...savedOptions, ...Object.fromEntries(nonRunOptions) };
+  const plan = createReplayPlan(await load(mergedOptions, saved.topology), saved, file);
   return await runCampaign(
     plan,
-    all,
+    mergedOptions,
     terminal,
     (campaign) => reportDivergence(campaign, saved, terminal),
   );
@@ -83,13 +83,13 @@ function readOptions<Options extends OutputOptions>(
   }
   try {
     // The file may use a knob's former name, so look for the knob in the parsed options.
-    const stated = givenOptions(parseOptions(command, options));
-    const implied = legacyDefaults.filter((arg) => !stated.has(parseFlag(arg)));
-    const savedOptions = parseOptions(command, [...options, ...implied]);
-    for (const name of givenOptions(savedOptions).keys()) {
+    const explicitOptions = listGivenOptions(parseOptions(command, options));
+    const impliedArgs = legacyDefaults.filter((arg) => !explicitOptions.has(parseFlag(arg)));
+    const savedOptions = parseOptions(command, [...options, ...impliedArgs]);
+    for (const name of listGivenOptions(savedOptions).keys()) {
       const isMissing = name === "topology" && topology === null;
       if (NON_RUN_OPTIONS.has(name) || isMissing) {
-        throw new UsageError(`${toFlag(name)} can't be in such a file`);
+        throw new UsageError(`${toFlag(name)} is not allowed in a saved run`);
       }
     }
     return { ...savedOptions, seed, runs: 1 };
@@ -104,8 +104,8 @@ function readOptions<Options extends OutputOptions>(
 
 /** Rejects command-line options that differ from the saved ones. */
 function rejectConflicts(options: object, savedOptions: object): void {
-  const saved = givenOptions(savedOptions);
-  for (const [name, value] of givenOptions(options)) {
+  const saved = listGivenOptions(savedOptions);
+  for (const [name, value] of listGivenOptions(options)) {
     if (NON_RUN_OPTIONS.has(name) || JSON.stringify(value) === JSON.stringify(saved.get(name))) {
       continue;
     }
@@ -116,9 +116,9 @@ function rejectConflicts(options: object, savedOptions: object): void {
 }
 
 /** Returns the options that were given, with their values. */
-function givenOptions(options: object): ReadonlyMap<string, unknown> {
-  const all = Object.entries(options);
-  return new Map(all.filter(([, value]) => value !== undefined && value !== false));
+function listGivenOptions(options: object): ReadonlyMap<string, unknown> {
+  const entries = Object.entries(options);
+  return new Map(entries.filter(([, value]) => value !== undefined && value !== false));
 }
 
 /** Returns the flag of `--OPTION=VALUE`. */
@@ -131,7 +131,7 @@ function toFlag(name: string): string {
 }
 
 /** Returns a plan that uses the recorded random numbers. */
-function replayPlan<Run extends FinishedRun>(
+function createReplayPlan<Run extends FinishedRun>(
   plan: CampaignPlan<Run>,
   { seed, streams }: SavedRun,
   file: string,
@@ -151,19 +151,21 @@ async function reportDivergence<Run extends FinishedRun>(
   if (last === null) return;
   const { version } = saved;
   const isSame = last.result.traceHash === saved.traceHash;
-  const sameMs = isSame ? last.result.virtualMs : await lastMatchingTime(
+  const matchingMs = isSame ? last.result.virtualMs : await lastMatchingTime(
     plan.simulate(plan.run(saved.seed)),
     saved.marks,
     new Yielder(stop, () => {}),
   );
-  const sameSeconds = Math.round(sameMs) / 1000;
+  const sameSeconds = Math.round(matchingMs) / 1000;
   const violated = saved.violations.map(({ property }) => property);
   terminal.event({ event: "replayed", same: isSame, sameSeconds, version, violated });
-  const before = violated.length === 0 ? "violated nothing" : `violated ${nameList(violated)}`;
+  const savedOutcome = violated.length === 0
+    ? "violated nothing"
+    : `violated ${nameList(violated)}`;
   terminal.result(
     isSame
       ? `This is exactly the run that was saved by mpcomm ${version}.`
       : `After ${sameSeconds} s, this is no longer the run that was saved by mpcomm ${version}, ` +
-        `which ${before}: the protocol has changed since then.`,
+        `which ${savedOutcome}: the protocol has changed since then.`,
   );
 }

@@ -26,11 +26,11 @@ export function shrinkRules<Run extends FinishedRun>(
   { knobs, sizes, plan }: RunCommandLine<Run>,
   { seed, options }: Candidate,
 ): ShrinkRules {
-  const necessary = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, options[flag]]));
-  return { knobs, sizes, defaults: knobs.read(plan(necessary).run(seed)) };
+  const sizeOptions = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, options[flag]]));
+  return { knobs, sizes, defaults: knobs.read(plan(sizeOptions).run(seed)) };
 }
 
-/** Returns the sizes of a run that are counts, for JSON output. */
+/** Returns the run's size knobs that are plain counts, for JSON output. */
 export function sizeCounts<Run extends FinishedRun>(
   { knobs, sizes }: RunCommandLine<Run>,
   run: Run["options"],
@@ -65,16 +65,18 @@ export function minimalOptions<Run extends FinishedRun>(
   commandLine: RunCommandLine<Run>,
   run: Run["options"],
 ): OptionValues {
-  const fingerprint = (each: Run["options"]) => {
+  const fingerprint = (candidate: Run["options"]) => {
     const { knobs, otherOptions } = commandLine;
-    return JSON.stringify([knobs.toArgs(knobs.read(each)), otherOptions?.(each)]);
+    return JSON.stringify([knobs.toArgs(knobs.read(candidate)), otherOptions?.(candidate)]);
   };
   const expected = fingerprint(run);
   let options = allOptions(commandLine, run);
   for (const flag of Object.keys(options)) {
     if (flag in commandLine.sizes) continue;
-    const { [flag]: _, ...fewer } = options;
-    if (fingerprint(commandLine.plan(fewer).run(run.seed)) === expected) options = fewer;
+    const { [flag]: _, ...reducedOptions } = options;
+    if (fingerprint(commandLine.plan(reducedOptions).run(run.seed)) === expected) {
+      options = reducedOptions;
+    }
   }
   return options;
 }

@@ -18,7 +18,7 @@ export interface RunRequest {
 
 export interface RunResponse {
   readonly runs: readonly FinishedRun[];
-  /** The error of the run after those in `runs`, if it threw one. */
+  /** The error that aborted the batch, if any. `runs` holds the runs that finished before it. */
   readonly error?: unknown;
 }
 
@@ -37,12 +37,12 @@ interface WorkerScope {
  * @param plan Recreates the plan from its data.
  */
 export function serveRuns<Data, Run extends FinishedRun>(
-  plan: (data: Data) => CampaignPlan<Run>,
+  createPlan: (data: Data) => CampaignPlan<Run>,
 ): void {
   const scope = globalThis as unknown as WorkerScope;
   if (scope.name !== WORKER_NAME) return;
   scope.onmessage = async ({ data: { data, seeds } }) => {
-    scope.postMessage(await simulateAll(plan(data as Data), seeds));
+    scope.postMessage(await simulateAll(createPlan(data as Data), seeds));
   };
   // An empty response signals that the worker is ready.
   scope.postMessage({ runs: [] });
@@ -53,11 +53,11 @@ async function simulateAll<Run extends FinishedRun>(
   seeds: readonly number[],
 ): Promise<RunResponse> {
   const runs: FinishedRun[] = [];
-  // The main thread terminates this worker, which takes effect only when the worker yields.
+  // Yield regularly: the main thread's `terminate` only takes effect when the worker yields.
   const yielder = new Yielder(new AbortController().signal, () => {});
   try {
     for (const seed of seeds) {
-      runs.push(summarize((await simulateRun(plan, plan.run(seed), yielder))!));
+      runs.push(summarizeRun((await simulateRun(plan, plan.run(seed), yielder))!));
     }
     return { runs };
   } catch (error) {
@@ -69,7 +69,9 @@ async function simulateAll<Run extends FinishedRun>(
  * Returns the part of a run that the campaign needs. Sending the whole run would take longer than
  * simulating it again.
  */
-function summarize({ options, result, verdict, coverageHits, tookMs }: FinishedRun): FinishedRun {
+function summarizeRun(
+  { options, result, verdict, coverageHits, tookMs }: FinishedRun,
+): FinishedRun {
   const { events, virtualMs, faults, traceHash, costs } = result;
   return {
     options: { seed: options.seed },

@@ -26,16 +26,16 @@ export const SAVED_RUN: FileKind = { prefix: TRACE_PREFIX, name: "a saved run" }
  */
 export async function saveRun<Run extends FinishedRun>(
   file: string,
-  kept: KeptRun<Run>,
+  selection: KeptRun<Run>,
   terminal: Terminal,
 ): Promise<void> {
   // Not interruptible: the user wants the results of an interrupted campaign too.
   const neverAborted = new AbortController().signal;
   const yielder = new Yielder(neverAborted, () => terminal.progress("Saving the run"));
-  const saved = await recordRun(kept, yielder);
+  const savedRun = await recordRun(selection, yielder);
   terminal.progress("");
-  await writeRun(file, saved);
-  const { seed } = kept.run.options;
+  await writeRun(file, savedRun);
+  const { seed } = selection.run.options;
   terminal.event({ event: "saved", file, seed });
   terminal.print(`Saved run: ${file}`);
 }

@@ -3,7 +3,8 @@
  *
  * A run is treated as its command line: a seed and options. The search first omits an option, which
  * restores its default, and otherwise tries values nearer to the default. Sizes, such as the number
- * of processes, are minimized instead. A new knob therefore needs no shrinking code.
+ * of processes, are minimized instead. Since the search only handles command lines, a new knob
+ * needs no shrinking code.
  *
  * Groups of options are omitted before single ones, as in delta debugging (Zeller and Hildebrandt
  * 2002). A smaller run draws different numbers from the same seed, so later passes try other seeds
@@ -17,7 +18,7 @@ import type { OptionValues } from "./knobs.ts";
  * The number of seeds that each pass tries per candidate. The first pass is cheap, and usually
  * shrinks the most.
  */
-const SEEDS_TRIED = [1, 8, 40, 200];
+const SEEDS_PER_PASS = [1, 8, 40, 200];
 
 /** The checkers' deadlines are never shrunk: a short deadline alone would make a run fail. */
 const DEADLINE_FLAGS: ReadonlySet<string> = new Set(["--recovery", "--liveness"]);
@@ -50,57 +51,61 @@ export type FailureTest = (candidate: Candidate) => Promise<boolean | null>;
 export async function shrink(
   run: Candidate,
   rules: ShrinkRules,
-  fails: FailureTest,
+  stillFails: FailureTest,
 ): Promise<Candidate> {
-  const search = new Search(run, rules, fails);
-  for (const seeds of SEEDS_TRIED) while (await search.pass(seeds));
+  const search = new ShrinkSearch(run, rules, stillFails);
+  for (const seedCount of SEEDS_PER_PASS) while (await search.pass(seedCount));
   return search.smallest;
 }
 
-class Search {
+class ShrinkSearch {
   readonly #rules: ShrinkRules;
-  readonly #fails: FailureTest;
+  readonly #stillFails: FailureTest;
   /** Candidates that didn't fail. */
-  readonly #passed = new Set<string>();
+  readonly #passingCandidates = new Set<string>();
   #isOver = false;
   smallest: Candidate;
 
-  constructor(run: Candidate, rules: ShrinkRules, fails: FailureTest) {
+  constructor(run: Candidate, rules: ShrinkRules, stillFails: FailureTest) {
     this.smallest = run;
     this.#rules = rules;
-    this.#fails = fails;
+    this.#stillFails = stillFails;
   }
 
   /** Tries to simplify each option. Returns whether another pass could make progress. */
-  async pass(seeds: number): Promise<boolean> {
-    const before = this.smallest;
+  async pass(seedCount: number): Promise<boolean> {
+    const previousSmallest = this.smallest;
     const { sizes } = this.#rules;
-    const flags = Object.keys(before.options).filter((flag) => !DEADLINE_FLAGS.has(flag));
+    const flags = Object.keys(previousSmallest.options).filter((flag) => !DEADLINE_FLAGS.has(flag));
     const isSize = (flag: string) => flag in sizes;
-    await this.#omit(flags.filter((flag) => !isSize(flag)), seeds);
+    await this.#omit(flags.filter((flag) => !isSize(flag)), seedCount);
     // Sizes come first, because they make all further runs shorter.
-    for (const flag of flags.filter(isSize)) await this.#simplify(flag, seeds);
-    for (const flag of flags.filter((flag) => !isSize(flag))) await this.#simplify(flag, seeds);
-    return this.smallest !== before && !this.#isOver;
+    for (const flag of flags.filter(isSize)) await this.#simplify(flag, seedCount);
+    for (const flag of flags.filter((flag) => !isSize(flag))) await this.#simplify(flag, seedCount);
+    return this.smallest !== previousSmallest && !this.#isOver;
   }
 
   /** Omits as many of these options as possible. */
-  async #omit(flags: readonly string[], seeds: number): Promise<void> {
+  async #omit(flags: readonly string[], seedCount: number): Promise<void> {
     if (flags.length === 0) return;
-    const rest = Object.entries(this.smallest.options).filter(([flag]) => !flags.includes(flag));
-    if (await this.#try(Object.fromEntries(rest), seeds) || flags.length === 1) return;
+    const remainingOptions = Object.entries(this.smallest.options).filter(([flag]) =>
+      !flags.includes(flag)
+    );
+    if (
+      await this.#tryOptions(Object.fromEntries(remainingOptions), seedCount) || flags.length === 1
+    ) return;
     const half = flags.length >> 1;
-    await this.#omit(flags.slice(0, half), seeds);
-    await this.#omit(flags.slice(half), seeds);
+    await this.#omit(flags.slice(0, half), seedCount);
+    await this.#omit(flags.slice(half), seedCount);
   }
 
   /** Gives an option the simplest value with which the run still fails. */
-  async #simplify(flag: string, seeds: number): Promise<void> {
+  async #simplify(flag: string, seedCount: number): Promise<void> {
     for (let isSimpler = true; isSimpler;) {
       isSimpler = false;
       const { options } = this.smallest;
       for (const value of this.#simplerValues(flag, options[flag])) {
-        isSimpler = await this.#try({ ...options, [flag]: value }, seeds);
+        isSimpler = await this.#tryOptions({ ...options, [flag]: value }, seedCount);
         if (isSimpler) break;
       }
     }
@@ -108,56 +113,58 @@ class Search {
 
   #simplerValues(flag: string, value: unknown): readonly unknown[] {
     const { knobs } = this.#rules;
-    return this.#candidateValues(flag, value).filter((each) => knobs.accepts(flag, each));
+    return this.#candidateValues(flag, value).filter((candidateValue) =>
+      knobs.accepts(flag, candidateValue)
+    );
   }
 
   #candidateValues(flag: string, value: unknown): readonly unknown[] {
-    if (Array.isArray(value)) return singletons(value);
-    if (isRange(value)) return simplerRanges(value);
+    if (Array.isArray(value)) return listSingletons(value);
+    if (isRange(value)) return listSimplerRanges(value);
     if (typeof value !== "number") return [];
     const { sizes, defaults, knobs } = this.#rules;
     const isCount = knobs.isCount(flag, value);
     const minimum = sizes[flag];
-    if (minimum !== undefined) return smallerThan(value, minimum, isCount);
-    if (!isCount) return rounderThan(value);
+    if (minimum !== undefined) return listSmallerSizes(value, minimum, isCount);
+    if (!isCount) return listRoundedValues(value);
     const defaultValue = defaults[flag];
-    return typeof defaultValue === "number" ? countsBetween(value, defaultValue) : [];
+    return typeof defaultValue === "number" ? listCountsBetween(value, defaultValue) : [];
   }
 
-  async #try(options: OptionValues, seeds: number): Promise<boolean> {
-    const { seed: first } = this.smallest;
-    for (let i = 0; i < seeds && !this.#isOver; i++) {
-      const candidate = { seed: nthSeed(first, i), options };
+  async #tryOptions(options: OptionValues, seedCount: number): Promise<boolean> {
+    const { seed: firstSeed } = this.smallest;
+    for (let i = 0; i < seedCount && !this.#isOver; i++) {
+      const candidate = { seed: nthSeed(firstSeed, i), options };
       const key = JSON.stringify(candidate);
-      if (this.#passed.has(key)) continue;
-      const failed = await this.#fails(candidate);
+      if (this.#passingCandidates.has(key)) continue;
+      const failed = await this.#stillFails(candidate);
       if (failed === null) this.#isOver = true;
       else if (failed) this.smallest = candidate;
-      else this.#passed.add(key);
+      else this.#passingCandidates.add(key);
       if (failed) return true;
     }
     return false;
   }
 }
 
-/** Returns a list for each element; none if the list has only one. */
-function singletons(list: readonly unknown[]): unknown[][] {
+/** Returns a one-element list for each element, or nothing if the list already has only one. */
+function listSingletons(list: readonly unknown[]): unknown[][] {
   return list.length === 1 ? [] : list.map((element) => [element]);
 }
 
 /** Returns smaller sizes, starting with `minimum`. */
-function smallerThan(size: number, minimum: number, isCount: boolean): number[] {
+function listSmallerSizes(size: number, minimum: number, isCount: boolean): number[] {
   if (size <= minimum) return [];
-  const between = isCount
-    ? countsBetween(size, minimum)
+  const intermediateSizes = isCount
+    ? listCountsBetween(size, minimum)
     : [size / 2, size * 3 / 4].map(roundToOneDigit).filter((smaller) =>
       smaller > minimum && smaller < size
     );
-  return [minimum, ...between];
+  return [minimum, ...intermediateSizes];
 }
 
 /** Returns counts between `count` and `goal`, nearest to the goal first. */
-function countsBetween(count: number, goal: number): number[] {
+function listCountsBetween(count: number, goal: number): number[] {
   const distance = goal - count;
   const step = Math.sign(distance);
   const steps = [distance - step, Math.trunc(distance / 2), Math.trunc(distance / 4)];
@@ -167,8 +174,10 @@ function countsBetween(count: number, goal: number): number[] {
   );
 }
 
-/** Returns nearby numbers with one significant digit; none if `value` has only one. */
-function rounderThan(value: number): number[] {
+/**
+ * Returns nearby numbers with one significant digit, or nothing if `value` already has only one.
+ */
+function listRoundedValues(value: number): number[] {
   if (roundToOneDigit(value) === value) return [];
   const unit = Number(`1e${value.toExponential().split("e")[1]}`);
   const below = Math.floor(value / unit);
@@ -189,7 +198,10 @@ function isRange(value: unknown): value is Range {
   return typeof value === "object" && value !== null && "minMs" in value;
 }
 
-function simplerRanges({ minMs, maxMs }: Range): Range[] {
-  const ranges = rounderThan(maxMs).map((max) => ({ minMs: Math.min(minMs, max), maxMs: max }));
+function listSimplerRanges({ minMs, maxMs }: Range): Range[] {
+  const ranges = listRoundedValues(maxMs).map((max) => ({
+    minMs: Math.min(minMs, max),
+    maxMs: max,
+  }));
   return minMs === 0 ? ranges : [{ minMs: 0, maxMs }, ...ranges];
 }

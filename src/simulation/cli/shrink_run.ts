@@ -12,43 +12,48 @@ import { type FailureTest, shrink } from "./shrink.ts";
 import { Yielder } from "./yielder.ts";
 
 /** The largest number of candidates to try. */
-const RUNS_MAX = 2000;
+const MAX_CANDIDATES = 2000;
 /** The default budget of the search, in simulated events: a few seconds. */
-const EVENTS_MAX = 1_000_000;
+const DEFAULT_BUDGET_EVENTS = 1_000_000;
 
 /** Searches for a smaller run that violates the same property, and prints it. */
 export async function shrinkRun<Run extends FinishedRun>(
-  kept: KeptRun<Run>,
+  selection: KeptRun<Run>,
   terminal: Terminal,
 ): Promise<KeptRun<Run>> {
-  const { run: { options, verdict }, campaign, plan: { commandLine, bug } } = kept;
-  const { shrinkingEvents = EVENTS_MAX } = commandLine;
-  const property = campaign.isCaught(kept.run) ? bug!.caughtBy : verdict.violations[0]!.property;
+  const { run: { options, verdict }, campaign, plan: { commandLine, bug } } = selection;
+  const { shrinkingEvents = DEFAULT_BUDGET_EVENTS } = commandLine;
+  const property = campaign.isCaught(selection.run)
+    ? bug!.caughtBy
+    : verdict.violations[0]!.property;
   const findViolation = (run: Run) =>
     run.verdict.violations.find((violation) => violation.property === property);
 
-  let smallest = kept;
-  let tried = 0;
-  let events = 0;
+  let smallest = selection;
+  let triedCount = 0;
+  let eventCount = 0;
   const yielder = new Yielder(
     campaign.stop,
-    () => terminal.progress(`Shrinking: ${tried} runs tried`),
+    () => terminal.progress(`Shrinking: ${triedCount} runs tried`),
   );
-  const fails: FailureTest = async ({ seed, options }) => {
-    if (tried >= RUNS_MAX || events >= shrinkingEvents) return null;
+  const stillFails: FailureTest = async ({ seed, options }) => {
+    if (triedCount >= MAX_CANDIDATES || eventCount >= shrinkingEvents) return null;
     if (!isAllowed(commandLine, options)) return false;
     const plan = commandLine.plan(options);
     const run = await simulateRun(plan, plan.run(seed), yielder);
     if (run === null) return null;
-    tried++;
-    events += run.result.events;
+    triedCount++;
+    eventCount += run.result.events;
     if (findViolation(run) === undefined) return false;
     smallest = { run, campaign, plan, isShrunk: true };
     return true;
   };
   const initial = { seed: options.seed, options: minimalOptions(commandLine, options) };
-  // A saved run may no longer fail with the numbers that its seed draws now.
-  if (await fails(initial)) await shrink(initial, shrinkRules(commandLine, initial), fails);
+  // Check the initial run first: a saved run may no longer fail with the numbers that its seed
+  // draws now.
+  if (await stillFails(initial)) {
+    await shrink(initial, shrinkRules(commandLine, initial), stillFails);
+  }
   terminal.progress("");
 
   const { run, plan } = smallest;
@@ -56,9 +61,19 @@ export async function shrinkRun<Run extends FinishedRun>(
   const { witness } = findViolation(run)!;
   const replay = replayCommand(plan, seed);
   const sizes = sizeCounts(commandLine, run.options);
-  terminal.event({ event: "shrunk", seed, property, witness, replay, ...sizes, runsTried: tried });
+  terminal.event({
+    event: "shrunk",
+    seed,
+    property,
+    witness,
+    replay,
+    ...sizes,
+    runsTried: triedCount,
+  });
   terminal.result(
-    `The smallest of ${tried} runs tried: ${commandLine.describe(run.options)}: ${property} was ` +
+    `The smallest of ${triedCount} runs tried: ${
+      commandLine.describe(run.options)
+    }: ${property} was ` +
       `violated: ${witness}.`,
   );
   terminal.result(`  ${terminal.dim(replay)}`);

@@ -79,22 +79,22 @@ export function describeOutcome(
   isShrunk: boolean,
   propertyNoun = "promised property",
 ): string {
-  const all = grouped(runs);
-  const some = grouped(failedRuns);
+  const runsText = grouped(runs);
+  const failedText = grouped(failedRuns);
   if (isShrunk) {
     return `${
-      runs === 1 ? "The run" : `${some} of ${all} runs`
+      runs === 1 ? "The run" : `${failedText} of ${runsText} runs`
     } violated a ${propertyNoun}. This is a ` +
       `smaller run with the same violation, with seed ${seed}.`;
   }
   if (violations.length === 0) {
     return runs === 1
       ? `The run with seed ${seed} violated no ${propertyNoun}.`
-      : `None of the ${all} runs violated a ${propertyNoun}. This is the last one, with seed ${seed}.`;
+      : `None of the ${runsText} runs violated a ${propertyNoun}. This is the last one, with seed ${seed}.`;
   }
   return runs === 1
     ? `The run with seed ${seed} violated a ${propertyNoun}.`
-    : `${some} of ${all} runs violated a ${propertyNoun}. This is one of them, with seed ${seed}.`;
+    : `${failedText} of ${runsText} runs violated a ${propertyNoun}. This is one of them, with seed ${seed}.`;
 }
 
 /** Formats the number of runs and of failed runs. */

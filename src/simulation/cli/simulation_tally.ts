@@ -9,33 +9,33 @@ import type { FaultCountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
 export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   readonly #hash = new TraceHash();
   #lastRunHash = "";
-  #tookMs = 0;
+  #simulationMs = 0;
   #virtualMs = 0;
   readonly #startedAt = performance.now();
   #endedAt = this.#startedAt;
   runs = 0;
-  /** The number of runs that violated a promised property. */
+  /** The number of runs that violated a required property. */
   failedRuns = 0;
   events = 0;
   readonly faults: FaultCountsOf<Run>;
   /**
-   * For each promised property, the number of runs that violated it, in order of first appearance.
+   * For each required property, the number of runs that violated it, in order of first appearance.
    */
   readonly violationsOf = new Map<string, number>();
-  /** The same for the properties that aren't promised. */
+  /** For each optional property, the number of runs that violated it. */
   readonly notPromised = new Map<string, number>();
   readonly costs = new CostTally();
   /** How often the runs hit each coverage point of the plan. */
   readonly coverageHits: number[] = [];
 
   /**
-   * @param notPromised Properties that start with a count of zero, so that the totals show if they
+   * @param optionalProperties These start with a count of zero, so that the totals show if they
    * held.
    * @param faults The fault counts, all zero.
    */
-  constructor(notPromised: readonly string[], faults: FaultCountsOf<Run>) {
+  constructor(optionalViolationCounts: readonly string[], faults: FaultCountsOf<Run>) {
     this.faults = faults;
-    for (const property of notPromised) this.notPromised.set(property, 0);
+    for (const property of optionalViolationCounts) this.notPromised.set(property, 0);
   }
 
   /** Adds a run. The hash depends on the order of the runs. */
@@ -44,12 +44,12 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     this.#endedAt = performance.now();
     if (verdict.violations.length > 0) this.failedRuns++;
     this.events += result.events;
-    this.#tookMs += tookMs;
+    this.#simulationMs += tookMs;
     this.#virtualMs += result.virtualMs;
     const counts = this.faults as Record<string, number>;
     addFaultCounts(counts, result.faults as Record<string, number>);
-    for (const [i, times] of coverageHits.entries()) {
-      this.coverageHits[i] = (this.coverageHits[i] ?? 0) + times;
+    for (const [i, hits] of coverageHits.entries()) {
+      this.coverageHits[i] = (this.coverageHits[i] ?? 0) + hits;
     }
     this.costs.add(result.costs ?? {});
     this.#lastRunHash = result.traceHash;
@@ -71,7 +71,7 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
 
   /** The throughput of a single thread. */
   get eventsPerSecond(): number {
-    return this.#tookMs === 0 ? 0 : Math.round(this.events / (this.#tookMs / 1000));
+    return this.#simulationMs === 0 ? 0 : Math.round(this.events / (this.#simulationMs / 1000));
   }
 
   get virtualSeconds(): number {
@@ -80,7 +80,7 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
 
   /** The speed relative to real time. */
   get timesRealTime(): number {
-    return this.#tookMs === 0 ? 0 : Math.round(this.#virtualMs / this.#tookMs);
+    return this.#simulationMs === 0 ? 0 : Math.round(this.#virtualMs / this.#simulationMs);
   }
 
   /** The trace hash of the only run, or the hash of all runs' hashes. */
@@ -100,11 +100,11 @@ export function neverHappened<Run extends FinishedRun>(
   plan: RunPlan<Run> & { rows(counts: FaultCountsOf<Run>): [name: string, count: number][] },
   { faults, coverageHits }: SimulationTally<Run>,
 ): string[] {
-  let parent = "";
+  let parentName = "";
   const events = plan.rows(faults).flatMap(([name, count]) => {
-    const isPart = name.startsWith(" ");
-    if (!isPart) parent = name;
-    return count > 0 ? [] : [isPart ? `${parent}: ${name.trim()}` : name];
+    const isSubRow = name.startsWith(" ");
+    if (!isSubRow) parentName = name;
+    return count > 0 ? [] : [isSubRow ? `${parentName}: ${name.trim()}` : name];
   });
   const coveragePoints = plan.coveragePoints.filter((_, i) => !coverageHits[i]);
   return [...events, ...coveragePoints.map(({ what }) => what)];

@@ -1,5 +1,6 @@
 /**
- * The worker pool of a campaign. Workers simulate ahead, and their runs are returned in seed order.
+ * The worker pool of a campaign. Workers simulate runs ahead of the consumer, which receives them
+ * in seed order.
  */
 
 import type { RunSource } from "./campaign_plan.ts";
@@ -8,13 +9,13 @@ import { type RunRequest, type RunResponse, WORKER_NAME } from "./run_worker.ts"
 /** Workers take a few tenths of a second to start, so shorter campaigns don't use them. */
 const WORKER_DELAY_MS = 300;
 /** The target duration of a batch. */
-const BATCH_MS = 50;
+const TARGET_BATCH_MS = 50;
 /** The largest number of runs in a batch. */
-const BATCH_MAX = 1000;
+const MAX_BATCH_SIZE = 1000;
 /** The number of batches per worker that may wait to be taken. */
-const BATCHES_AHEAD_MAX = 4;
+const MAX_PENDING_BATCHES = 4;
 
-interface Thread {
+interface WorkerState {
   readonly worker: Worker;
   /** The batch in progress; null if the worker is idle. */
   batch: Batch | null;
@@ -30,19 +31,19 @@ interface Batch extends PromiseWithResolvers<RunResponse> {
 /** The workers of one campaign. Disposing of the pool terminates them. */
 export class WorkerPool implements Disposable {
   readonly #source: RunSource;
-  readonly #seedOf: (i: number) => number;
-  readonly #runs: number;
+  readonly #getSeed: (i: number) => number;
+  readonly #runCount: number;
   readonly #jobs: number;
   readonly #stop: AbortSignal;
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
-  readonly #threads: Thread[] = [];
+  readonly #threads: WorkerState[] = [];
   /** The batches not yet taken, in seed order. */
   readonly #batches: Batch[] = [];
   readonly #onStop = () => {
     for (const { batch } of this.#threads) batch?.resolve({ runs: [] });
   };
   /** The index of the first unassigned run. */
-  #next = 0;
+  #nextRunIndex = 0;
   #batchSize = 1;
 
   /**
@@ -52,7 +53,7 @@ export class WorkerPool implements Disposable {
    * @param stop Resolves all pending batches when aborted.
    */
   constructor(
-    { source, seedOf, runs, jobs, stop }: {
+    { source, seedOf: getSeed, runs, jobs, stop }: {
       source: RunSource;
       seedOf: (i: number) => number;
       runs: number;
@@ -61,8 +62,8 @@ export class WorkerPool implements Disposable {
     },
   ) {
     this.#source = source;
-    this.#seedOf = seedOf;
-    this.#runs = runs;
+    this.#getSeed = getSeed;
+    this.#runCount = runs;
     this.#jobs = jobs;
     this.#stop = stop;
     this.#stop.addEventListener("abort", this.#onStop);
@@ -78,7 +79,7 @@ export class WorkerPool implements Disposable {
 
   /** Reserves the next run for the main thread, and returns its seed; null if no run is left. */
   claim(): number | null {
-    return this.#next < this.#runs ? this.#seedOf(this.#next++) : null;
+    return this.#nextRunIndex < this.#runCount ? this.#getSeed(this.#nextRunIndex++) : null;
   }
 
   [Symbol.dispose](): void {
@@ -88,11 +89,11 @@ export class WorkerPool implements Disposable {
   }
 
   #start(): void {
-    this.#batchSize = Math.ceil(this.#next * BATCH_MS / WORKER_DELAY_MS);
-    const count = Math.min(this.#jobs, this.#runs - this.#next);
+    this.#batchSize = Math.ceil(this.#nextRunIndex * TARGET_BATCH_MS / WORKER_DELAY_MS);
+    const count = Math.min(this.#jobs, this.#runCount - this.#nextRunIndex);
     for (let i = 0; i < count; i++) {
       const worker = new Worker(this.#source.module, { type: "module", name: WORKER_NAME });
-      const thread: Thread = { worker, batch: null, isReady: false };
+      const thread: WorkerState = { worker, batch: null, isReady: false };
       this.#threads.push(thread);
       worker.onmessage = ({ data }: MessageEvent<RunResponse>) => this.#receive(thread, data);
       worker.onerror = (event) => {
@@ -102,11 +103,11 @@ export class WorkerPool implements Disposable {
     }
   }
 
-  #receive(thread: Thread, response: RunResponse): void {
+  #receive(thread: WorkerState, response: RunResponse): void {
     const { batch } = thread;
     if (batch !== null) {
-      const speed = BATCH_MS / (performance.now() - batch.startedAt);
-      this.#batchSize = Math.min(BATCH_MAX, Math.max(1, Math.round(batch.size * speed)));
+      const scaleFactor = TARGET_BATCH_MS / (performance.now() - batch.startedAt);
+      this.#batchSize = Math.min(MAX_BATCH_SIZE, Math.max(1, Math.round(batch.size * scaleFactor)));
       batch.resolve(response);
     }
     thread.batch = null;
@@ -115,12 +116,12 @@ export class WorkerPool implements Disposable {
   }
 
   /** Assigns a batch to an idle worker, unless too many batches are already waiting. */
-  #assignBatch(thread: Thread): void {
-    const remaining = this.#runs - this.#next;
-    const isTooFarAhead = this.#batches.length >= BATCHES_AHEAD_MAX * this.#threads.length;
+  #assignBatch(thread: WorkerState): void {
+    const remaining = this.#runCount - this.#nextRunIndex;
+    const isTooFarAhead = this.#batches.length >= MAX_PENDING_BATCHES * this.#threads.length;
     if (!thread.isReady || thread.batch !== null || remaining <= 0 || isTooFarAhead) return;
     const size = Math.min(this.#batchSize, Math.ceil(remaining / this.#threads.length));
-    const seeds = Array.from({ length: size }, () => this.#seedOf(this.#next++));
+    const seeds = Array.from({ length: size }, () => this.#getSeed(this.#nextRunIndex++));
     thread.batch = { ...Promise.withResolvers(), size, startedAt: performance.now() };
     this.#batches.push(thread.batch);
     const request: RunRequest = { data: this.#source.data, seeds };
@@ -128,11 +129,11 @@ export class WorkerPool implements Disposable {
   }
 
   /**
-   * Fails the worker's batch. If the worker never started, it has none, and the campaign only takes
-   * longer.
+   * Fails the worker's batch. A worker that never started has no batch, so its failure only slows
+   * the campaign down.
    */
-  #onWorkerError(thread: Thread, reason: string): void {
+  #onWorkerError(thread: WorkerState, reason: string): void {
     thread.isReady = false;
-    thread.batch?.resolve({ runs: [], error: new Error(`A thread has failed: ${reason}`) });
+    thread.batch?.resolve({ runs: [], error: new Error(`Worker thread failed: ${reason}`) });
   }
 }

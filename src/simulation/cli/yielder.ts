@@ -1,6 +1,6 @@
 /** Splits long computations into slices, so that the event loop can handle signals and output. */
 
-/** About 10 ms of work. */
+/** The number of events in a slice: about 10 ms of work. */
 const SLICE_EVENTS = 5000;
 /** How often the computation yields to show progress and handle signals. */
 const YIELD_INTERVAL_MS = 100;
@@ -36,12 +36,12 @@ export async function runInSlices(
   simulation: { advance(maxEvents: number): boolean },
   yielder: Yielder,
 ): Promise<number | null> {
-  let tookMs = 0;
+  let elapsedMs = 0;
   for (let isOver = false; !isOver;) {
     if (!await yielder.maybeYield()) return null;
     const resumedAt = performance.now();
     isOver = simulation.advance(SLICE_EVENTS);
-    tookMs += performance.now() - resumedAt;
+    elapsedMs += performance.now() - resumedAt;
   }
-  return tookMs;
+  return elapsedMs;
 }

@@ -20,15 +20,15 @@ import type { DirectedLink } from "../../net/emulation/topology.ts";
 import { replaceDurably } from "../../os/durable_file.ts";
 import { fileReason, overwrite, readTextFile } from "../../os/files.ts";
 
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 
-/** Runs with hundreds of nodes need a tenth of this. */
+/** Runs with hundreds of nodes need only a tenth of this size. */
 const MAX_FILE_BYTES = 16 * 2 ** 20;
 
-const KIND = "simulated run";
+const FILE_KIND = "simulated run";
 
 /** Every saved run starts with this text, whatever its format version. */
-export const TRACE_PREFIX = `{\n  "mpcomm": "${KIND}",`;
+export const TRACE_PREFIX = `{\n  "mpcomm": "${FILE_KIND}",`;
 
 /** The links between the regions of a topology. */
 export interface SavedTopology {
@@ -47,7 +47,10 @@ export interface SavedRun {
   readonly topology: SavedTopology | null;
   readonly violations: readonly { readonly property: string; readonly witness: string }[];
   readonly traceHash: string;
-  /** The trace hash after each `every` events, separated by spaces. */
+  /**
+   * Checkpoints: the trace hash after each `every` events, separated by spaces. The field names are
+   * part of the file format.
+   */
   readonly marks: { readonly every: number; readonly hashes: string };
   /** The initial generator state of each random stream. */
   readonly streams: Readonly<Record<string, string>>;
@@ -57,7 +60,7 @@ const hash = matching(/^[0-9a-f]{16}$/, "16 hexadecimal digits");
 const share = number(0, 1);
 const delay: Check<Millis> = number(0, 2 ** 31);
 
-const CONTENTS = record<SavedRun>({
+const checkSavedRun = record<SavedRun>({
   version: text(1, 200),
   protocol: text(1, 64),
   seed: integer(0, 0xffff_ffff),
@@ -111,24 +114,26 @@ export function parseRun(text: string): SavedRun {
   try {
     contents = JSON.parse(text);
   } catch {
-    const isOurs = text.startsWith(TRACE_PREFIX);
-    throw new Error(isOurs ? "cut off or damaged" : "not a run that --save has written");
+    const hasPrefix = text.startsWith(TRACE_PREFIX);
+    throw new Error(hasPrefix ? "cut off or damaged" : "not a run that --save has written");
   }
   const { mpcomm, format } = (contents ?? {}) as { mpcomm?: unknown; format?: unknown };
-  if (mpcomm !== KIND) throw new Error("not a run that --save has written");
-  if (typeof format === "number" && format > FORMAT) {
-    throw new Error(`saved by a newer mpcomm, in format ${format}; this one reads ${FORMAT}`);
+  if (mpcomm !== FILE_KIND) throw new Error("not a run that --save has written");
+  if (typeof format === "number" && format > FORMAT_VERSION) {
+    throw new Error(
+      `saved by a newer mpcomm, in format ${format}; this one reads ${FORMAT_VERSION}`,
+    );
   }
-  if (format !== FORMAT) throw new Error("damaged: its format isn't a number from 1");
+  if (format !== FORMAT_VERSION) throw new Error("damaged: its format isn't a number from 1");
   try {
-    return CONTENTS(contents, "run");
+    return checkSavedRun(contents, "run");
   } catch (error) {
     throw new Error(`damaged: ${(error as Error).message}`, { cause: error });
   }
 }
 
 export function formatRun(run: SavedRun): string {
-  return `${JSON.stringify({ mpcomm: KIND, format: FORMAT, ...run }, null, 2)}\n`;
+  return `${JSON.stringify({ mpcomm: FILE_KIND, format: FORMAT_VERSION, ...run }, null, 2)}\n`;
 }
 
 /**
@@ -142,15 +147,15 @@ export async function writeRun(path: string, run: SavedRun): Promise<void> {
     // Replace the target of a symbolic link, not the link.
     const target = await Deno.realPath(path).catch(() => path);
     const info = await Deno.stat(target).catch(() => null);
-    // Devices and pipes have nothing to lose, and must not be replaced.
+    // Write to devices and pipes directly: they must not be replaced, and have no content to lose.
     if (info !== null && !info.isFile) return await Deno.writeTextFile(target, text);
-    await replace(target, text);
+    await replaceFile(target, text);
   } catch (error) {
     throw new Error(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
   }
 }
 
-async function replace(path: string, text: string): Promise<void> {
+async function replaceFile(path: string, text: string): Promise<void> {
   try {
     replaceDurably(path, text, { isOnlyWriter: true });
   } catch (error) {
@@ -169,12 +174,12 @@ function matching(pattern: RegExp, expected: string): Check<string> {
 
 /** Checks a non-empty array, with room for the links between a few hundred regions. */
 function nonEmptyArray<T>(check: Check<T>): Check<readonly T[]> {
-  const all = array(check, 100_000);
+  const checkArray = array(check, 100_000);
   return (value, field) => {
     if (Array.isArray(value) && value.length === 0) {
       throw invalidField(field, "an array that isn't empty");
     }
-    return all(value, field);
+    return checkArray(value, field);
   };
 }
 
@@ -183,6 +188,6 @@ function mapOf<T>(check: Check<T>): Check<Readonly<Record<string, T>>> {
   return (value, field) => {
     if (typeof value !== "object" || value === null) throw invalidField(field, "a map");
     const entries = Object.entries(value);
-    return Object.fromEntries(entries.map(([key, each]) => [key, check(each, `${field}.${key}`)]));
+    return Object.fromEntries(entries.map(([key, item]) => [key, check(item, `${field}.${key}`)]));
   };
 }

@@ -1,12 +1,13 @@
 /**
  * An attacker on the network of an authenticated group. It sees datagrams, and modifies, replays,
- * reflects, redirects and invents them, but doesn't have the secret.
+ * reflects, redirects and forges them, but doesn't have the secret.
  *
  * None of these datagrams may be accepted, so the attacker changes nothing in the run, and the
- * protocols needn't know about it. Each process has its real seal. The datagrams that the attacker
- * sees are sealed and opened as on a socket, while the protocols continue with the datagrams of the
- * simulated network. Most of those are never encoded, so a counter stands in for their contents,
- * which don't matter to a seal. An accepted forgery or a reused nonce is a defect.
+ * protocols needn't know about it. Each process has a real datagram cipher. The datagrams that the
+ * attacker sees are sealed and opened as on a socket, while the protocols continue with the
+ * datagrams of the simulated network. Most simulated datagrams are never encoded, so a counter
+ * stands in for their contents, which don't matter to the cipher. An accepted forgery or a reused
+ * nonce is a defect.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -19,7 +20,7 @@ import {
 } from "../../codec/encryption/datagram_seal.ts";
 import { SEALED_OVERHEAD_BYTES } from "../../codec/encryption/envelope.ts";
 
-/** Creates the seal of a process. A planted bug supplies a faulty one. */
+/** Creates the datagram cipher of a process. A planted bug supplies a faulty one. */
 export type MakeSeal = (
   options: DatagramSealOptions<number>,
   slot: number,
@@ -27,9 +28,9 @@ export type MakeSeal = (
 
 /** A planted bug in datagram authentication, for all protocols that send datagrams. */
 export interface SealBug {
-  /** The value of `--bug`. */
+  /** The value of `--bug`, which is part of the command-line interface. */
   readonly name: string;
-  /** One sentence without a full stop: the bug and its effect. */
+  /** Describes the bug and its effect in one sentence, without a final period. */
   readonly explanation: string;
   readonly makeSeal: MakeSeal;
 }
@@ -67,13 +68,14 @@ export const SEAL_BUGS: readonly SealBug[] = [
 ];
 
 /**
- * A separate stream for the swarm's choice of an attacker, so that other draws don't depend on it.
+ * A separate PRNG stream for the swarm's choice of an attacker, so that other draws don't depend on
+ * it.
  */
-const STREAM = 23;
+const ATTACKER_RATE_STREAM = 23;
 
 /** Draws the share of datagrams that an attacker sees in a swarm run; 0 for no attacker. */
 export function drawAttackerRate(seed: number): number {
-  const random = new Random([seed, STREAM]);
+  const random = new Random([seed, ATTACKER_RATE_STREAM]);
   return random.chance(0.2) ? (1 + random.below(100)) / 1000 : 0;
 }
 
@@ -90,27 +92,27 @@ interface CapturedDatagram {
 const RECEIVER_OFFSET = 2 + SESSION_BYTES + 6;
 
 /** How many captured datagrams the attacker keeps. */
-const CAPTURED_MAX = 200;
+const MAX_CAPTURED = 200;
 
 const ATTACKS = ["change", "cut", "repeat", "return", "redirect", "invent"] as const;
 
 export interface AttackerOptions {
-  /** A stream that only the attacker uses. */
+  /** A PRNG stream that only the attacker uses. */
   readonly random: Random;
   readonly makeSeal?: MakeSeal | undefined;
   /** Called when an attack succeeds. */
   readonly onDefect: (description: string) => void;
 }
 
-/** The attacker, and the seals of the group. */
+/** The attacker, and the ciphers of the group's processes. */
 export class Attacker {
   readonly #options: AttackerOptions;
   readonly #rate: number;
   readonly #secret: Uint8Array;
-  readonly #seals: (DatagramSeal<number> | null)[];
+  readonly #ciphers: (DatagramSeal<number> | null)[];
   readonly #captured: CapturedDatagram[] = [];
   /** The datagram sealed with each session and number, to detect nonce reuse. */
-  readonly #byNonce = new Map<string, Uint8Array>();
+  readonly #datagramsByNonce = new Map<string, Uint8Array>();
   /** The datagrams in flight. They arrive in order, without delay. */
   #inFlight: CapturedDatagram[] = [];
   #nowMs: Millis = 0;
@@ -124,15 +126,15 @@ export class Attacker {
     this.#options = options;
     this.#rate = rate;
     this.#secret = this.#drawBytes(32);
-    this.#seals = new Array(slots).fill(null);
+    this.#ciphers = new Array(slots).fill(null);
     this.#startedAt = new Array(slots).fill(0);
   }
 
-  /** Creates the seal of a process that has started on a machine. */
+  /** Creates the cipher of a process that has started on a machine. */
   processStarted(slot: number): void {
     this.#startedAt[slot] = ++this.#eventCount;
-    const makeSeal = this.#options.makeSeal ?? ((options) => new DatagramSeal(options));
-    this.#seals[slot] = makeSeal({
+    const makeCipher = this.#options.makeSeal ?? ((options) => new DatagramSeal(options));
+    this.#ciphers[slot] = makeCipher({
       secret: this.#secret,
       session: this.#drawBytes(SESSION_BYTES),
       keyOf: String,
@@ -146,7 +148,7 @@ export class Attacker {
     if (from === to || !random.chance(this.#rate)) return false;
     this.#nowMs = nowMs;
     const text = new TextEncoder().encode(`datagram ${this.#eventCount}`);
-    const datagram = this.#seals[from]!.seal(text, to, nowMs, random.chance(0.5));
+    const datagram = this.#ciphers[from]!.seal(text, to, nowMs, random.chance(0.5));
     if (datagram !== null) this.#send(datagram, from, to);
     this.#deliverInFlight();
     this.#attack();
@@ -156,55 +158,56 @@ export class Attacker {
   #send(datagram: Uint8Array, from: number, to: number): void {
     const captured = { datagram, from, to, at: ++this.#eventCount };
     this.#inFlight.push(captured);
-    const number = datagram.subarray(2, RECEIVER_OFFSET).toHex();
-    const before = this.#byNonce.get(number);
-    if (before !== undefined && before.toHex() !== datagram.toHex()) {
+    const nonce = datagram.subarray(2, RECEIVER_OFFSET).toHex();
+    const previousDatagram = this.#datagramsByNonce.get(nonce);
+    if (previousDatagram !== undefined && previousDatagram.toHex() !== datagram.toHex()) {
       this.#options.onDefect("two datagrams were sealed with the same key and number");
     }
-    this.#byNonce.set(number, datagram);
+    this.#datagramsByNonce.set(nonce, datagram);
     this.#captured.push(captured);
-    if (this.#captured.length > CAPTURED_MAX) this.#captured.shift();
+    if (this.#captured.length > MAX_CAPTURED) this.#captured.shift();
   }
 
   /**
-   * Delivers the datagrams in flight. Those of process `mirrored` are reflected back to it instead.
+   * Delivers the datagrams in flight. Those from `reflectedSlot` are reflected back to it instead.
    */
-  #deliverInFlight(mirrored: number | null = null): void {
+  #deliverInFlight(reflectedSlot: number | null = null): void {
     for (let i = 0; i < this.#inFlight.length; i++) {
       const { datagram, from, to } = this.#inFlight[i]!;
-      if (from === mirrored) this.#inject(datagram, from, to, "return");
-      else this.#seals[to]?.receive(datagram, from, this.#nowMs);
+      if (from === reflectedSlot) this.#inject(datagram, from, to, "return");
+      else this.#ciphers[to]?.receive(datagram, from, this.#nowMs);
     }
     this.#inFlight = [];
   }
 
   /** Tries to get a process to accept a datagram. */
-  #inject(datagram: Uint8Array, into: number, from: number, attack: string): void {
-    const result = this.#seals[into]?.receive(datagram, from, this.#nowMs);
+  #inject(datagram: Uint8Array, target: number, from: number, attack: string): void {
+    const result = this.#ciphers[target]?.receive(datagram, from, this.#nowMs);
     if (!(result instanceof Uint8Array)) return;
-    this.#options.onDefect(`an attacker got a datagram into process ${into} (${attack})`);
+    this.#options.onDefect(`an attacker got a datagram into process ${target} (${attack})`);
   }
 
   /** Attacks with a random captured datagram. */
   #attack(): void {
     const { random } = this.#options;
-    const slots = this.#seals.length;
+    const slots = this.#ciphers.length;
     const captured = this.#captured[random.below(this.#captured.length)]!;
     const { datagram, from, to } = captured;
     const attack = ATTACKS[random.below(ATTACKS.length)]!;
     const forged = this.#forge(datagram, attack);
     const target = attack === "return" ? from : attack === "redirect" ? random.below(slots) : to;
-    if (forged !== datagram || !this.#isMeantFor(target, captured)) {
+    if (forged !== datagram || !this.#mayAccept(target, captured)) {
       this.#inject(forged, target, random.below(slots), attack);
     }
     this.#deliverInFlight(attack === "return" ? target : null);
   }
 
   /**
-   * Returns whether a process may legitimately accept a datagram: it was for all members, and the
-   * process was already running. Any network can delay a datagram.
+   * Returns whether a process may legitimately accept a replayed datagram: it was addressed to all
+   * members, and the process was already running. Such a replay is no different from a network
+   * delay.
    */
-  #isMeantFor(slot: number, { datagram, from, at }: CapturedDatagram): boolean {
+  #mayAccept(slot: number, { datagram, from, at }: CapturedDatagram): boolean {
     const isForAll = datagram.subarray(RECEIVER_OFFSET, RECEIVER_OFFSET + SESSION_BYTES).every((
       byte,
     ) => byte === 0);
@@ -219,10 +222,10 @@ export class Attacker {
     }
     if (attack === "cut") return datagram.subarray(0, random.below(datagram.length));
     if (attack !== "invent") return datagram;
-    const invented = this.#drawBytes(SEALED_OVERHEAD_BYTES + random.below(100));
+    const forgery = this.#drawBytes(SEALED_OVERHEAD_BYTES + random.below(100));
     // Copy the plaintext header, so that the forgery looks valid.
-    invented.set(datagram.subarray(0, random.below(SEALED_OVERHEAD_BYTES)));
-    return invented;
+    forgery.set(datagram.subarray(0, random.below(SEALED_OVERHEAD_BYTES)));
+    return forgery;
   }
 
   #drawBytes(length: number): Uint8Array {

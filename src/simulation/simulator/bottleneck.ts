@@ -21,12 +21,12 @@ export interface Capacity {
 export class Bottlenecks {
   readonly #capacity: Capacity;
   /** For each link, when the last queued packet will have left. */
-  readonly #freeAt: Float64Array;
+  readonly #busyUntil: Float64Array;
 
   /** Creates `links` links with the same capacity. */
-  constructor(links: number, capacity: Capacity) {
+  constructor(linkCount: number, capacity: Capacity) {
     this.#capacity = capacity;
-    this.#freeAt = new Float64Array(links);
+    this.#busyUntil = new Float64Array(linkCount);
   }
 
   /** Returns whether a packet of this size exceeds the current MTU. */
@@ -38,15 +38,15 @@ export class Bottlenecks {
   /** Queues a packet. Returns when it leaves the queue, or null if the queue is full. */
   enqueue(link: number, now: Micros, bytes: number): Micros | null {
     const { bytesPerSecond, queueBytes } = this.#capacity;
-    const wait = Math.max(0, this.#freeAt[link]! - now);
-    const queued = wait === 0 ? 0 : wait * bytesPerSecond / 1e6;
-    if (queued > 0 && queued + bytes > queueBytes) return null;
-    const freeAt = this.#freeAt[link] = now + wait + bytes * 1e6 / bytesPerSecond;
-    return Math.ceil(freeAt);
+    const waitMicros = Math.max(0, this.#busyUntil[link]! - now);
+    const queuedBytes = waitMicros === 0 ? 0 : waitMicros * bytesPerSecond / 1e6;
+    if (queuedBytes > 0 && queuedBytes + bytes > queueBytes) return null;
+    const departureAt = this.#busyUntil[link] = now + waitMicros + bytes * 1e6 / bytesPerSecond;
+    return Math.ceil(departureAt);
   }
 
   /** Returns the current queueing delay. */
   waitMs(link: number, now: Micros): Millis {
-    return Math.max(0, this.#freeAt[link]! - now) / 1000;
+    return Math.max(0, this.#busyUntil[link]! - now) / 1000;
   }
 }

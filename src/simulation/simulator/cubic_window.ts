@@ -4,18 +4,18 @@
 const INITIAL_WINDOW = 10;
 
 /** C in the RFC: how steeply the window grows. */
-const STEEPNESS = 0.4;
+const CUBIC_C = 0.4;
 
 /** β in the RFC: the multiplicative decrease. */
-const DECREASE = 0.7;
+const CUBIC_BETA = 0.7;
 
 /** α in the RFC: the additive increase per round trip in the Reno-friendly region. */
-const RENO_INCREASE = 3 * (1 - DECREASE) / (1 + DECREASE);
+const CUBIC_ALPHA = 3 * (1 - CUBIC_BETA) / (1 + CUBIC_BETA);
 
 /** A congestion avoidance stage: the time between two losses, after slow start. */
 interface Epoch {
   readonly startedAt: number;
-  /** K in the RFC: the time to regain the window before the loss, in seconds. */
+  /** K in the RFC: the time to regain the window that was in use before the loss. */
   readonly regainAfter: number;
 }
 
@@ -28,7 +28,7 @@ export class CubicWindow {
   #plateau = 0;
   #epoch: Epoch | null = null;
   /** W_est in the RFC: the window that Reno would have. */
-  #reno = 0;
+  #renoWindow = 0;
 
   /** How many segments may be in flight. */
   get segments(): number {
@@ -52,11 +52,11 @@ export class CubicWindow {
       return;
     }
     const epoch = this.#epoch ??= this.#startEpoch(now);
-    const curve = (at: number) => STEEPNESS * (at - epoch.regainAfter) ** 3 + this.#plateau;
+    const curve = (at: number) => CUBIC_C * (at - epoch.regainAfter) ** 3 + this.#plateau;
     const elapsed = now - epoch.startedAt;
-    this.#reno += (this.#reno < this.#priorWindow ? RENO_INCREASE : 1) / this.#segments;
-    if (curve(elapsed) < this.#reno) {
-      this.#segments = Math.max(this.#segments, this.#reno);
+    this.#renoWindow += (this.#renoWindow < this.#priorWindow ? CUBIC_ALPHA : 1) / this.#segments;
+    if (curve(elapsed) < this.#renoWindow) {
+      this.#segments = Math.max(this.#segments, this.#renoWindow);
       return;
     }
     const target = Math.min(1.5 * this.#segments, curve(elapsed + roundTrip));
@@ -68,8 +68,8 @@ export class CubicWindow {
     this.#priorWindow = this.#segments;
     // Fast convergence: after a loss below the plateau, yield bandwidth to other flows.
     const hasReachedPlateau = this.#segments >= this.#plateau;
-    this.#plateau = hasReachedPlateau ? this.#segments : this.#segments * (1 + DECREASE) / 2;
-    this.#segments = this.#slowStartThreshold = Math.max(2, this.#segments * DECREASE);
+    this.#plateau = hasReachedPlateau ? this.#segments : this.#segments * (1 + CUBIC_BETA) / 2;
+    this.#segments = this.#slowStartThreshold = Math.max(2, this.#segments * CUBIC_BETA);
     this.#epoch = null;
   }
 
@@ -81,11 +81,11 @@ export class CubicWindow {
   }
 
   #startEpoch(startedAt: number): Epoch {
-    this.#reno = this.#segments;
+    this.#renoWindow = this.#segments;
     this.#plateau = Math.max(this.#plateau, this.#segments);
     return {
       startedAt,
-      regainAfter: cubeRoot((this.#plateau - this.#segments) / STEEPNESS),
+      regainAfter: cubeRoot((this.#plateau - this.#segments) / CUBIC_C),
     };
   }
 }

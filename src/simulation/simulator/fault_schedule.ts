@@ -1,5 +1,6 @@
 /**
  * Draws the schedule of pauses, crashes, clogs and partitions from the seed, before the run starts.
+ * A clogged link delays its datagrams until the clog ends; a partition drops them.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -37,30 +38,30 @@ export function scheduleFaults(
   random: Random,
 ): Fault[] {
   const period = Math.round(periodMs * 1000);
-  const span = (maxMs: Millis) => {
+  const drawPeriod = (maxMs: Millis) => {
     const at = Math.floor(random.between(0, period));
     return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, maxMs * 1000))) };
   };
-  const scheduled: Fault[] = [];
+  const schedule: Fault[] = [];
   for (let i = 0; i < faults.pauses; i++) {
-    scheduled.push({ kind: "pause", process: random.below(size), ...span(faults.pauseMaxMs) });
+    schedule.push({ kind: "pause", process: random.below(size), ...drawPeriod(faults.pauseMaxMs) });
   }
   for (const process of chooseSome(size, Math.min(faults.crashes, size - 1), random)) {
     const at = Math.floor(random.between(0, period));
-    scheduled.push({ kind: "crash", process, at, end: Infinity });
+    schedule.push({ kind: "crash", process, at, end: Infinity });
   }
-  if (size < 2) return scheduled;
+  if (size < 2) return schedule;
   for (let i = 0; i < faults.clogs; i++) {
     const from = random.below(size);
     const to = (from + 1 + random.below(size - 1)) % size;
-    scheduled.push({ kind: "clog", links: [{ from, to }], ...span(faults.clogMaxMs) });
+    schedule.push({ kind: "clog", links: [{ from, to }], ...drawPeriod(faults.clogMaxMs) });
   }
   for (let i = 0; i < faults.partitions; i++) {
     const mode = faults.partitionModes[random.below(faults.partitionModes.length)]!;
     const links = cutLinks(mode, size, random);
-    scheduled.push({ kind: "partition", mode, links, ...span(faults.partitionMaxMs) });
+    schedule.push({ kind: "partition", mode, links, ...drawPeriod(faults.partitionMaxMs) });
   }
-  return scheduled;
+  return schedule;
 }
 
 /**
@@ -70,8 +71,8 @@ export function scheduleFaults(
 export function drawBrokenPair(size: number, random: Random): Link[] {
   const from = random.below(size);
   const to = (from + 1 + random.below(size - 1)) % size;
-  const isBothWays = random.chance(0.5);
-  return [{ from, to }, ...(isBothWays ? [{ from: to, to: from }] : [])];
+  const isBidirectional = random.chance(0.5);
+  return [{ from, to }, ...(isBidirectional ? [{ from: to, to: from }] : [])];
 }
 
 /** Draws `count` distinct processes from 0 to `size - 1`. */

@@ -11,8 +11,8 @@ import type { VirtualTime } from "./virtual_time.ts";
 /** The faults during which no process runs. */
 const DOWNTIME_KINDS = ["late", "crash", "leave"] as const;
 
-/** Limits memory; reports show far fewer. */
-const SPANS_MAX = 10_000;
+/** Limits memory; reports show far fewer spans. */
+const MAX_SPANS = 10_000;
 
 export class FaultSpans {
   readonly #time: VirtualTime;
@@ -22,7 +22,7 @@ export class FaultSpans {
     this.#time = time;
   }
 
-  /** In order of their start. */
+  /** All spans, in order of their start. */
   get all(): readonly FaultSpan[] {
     return this.#spans;
   }
@@ -65,7 +65,7 @@ export class FaultSpans {
     links: readonly Link[],
     end: Millis | null,
   ): void {
-    if (this.#spans.length >= SPANS_MAX) return;
+    if (this.#spans.length >= MAX_SPANS) return;
     this.#spans.push({ kind, process, links, at: this.#time.nowMs, end });
   }
 }

@@ -125,7 +125,7 @@ export const MACHINE_KNOBS = {
   lateMaxMs: fault("--late-max", DURATION, 0, "Longest time by which a node's timers fire late"),
 };
 
-/** The faults of a world whose nodes restart after a crash or a leave. */
+/** The faults of a system whose nodes restart after a crash or a leave. */
 export interface MachineFaults
   extends Omit<Faults, "slow" | "slowMs">, FaultValues<typeof MACHINE_KNOBS> {}
 
@@ -146,7 +146,7 @@ export const FAULT_PERIOD_KNOB = setting(
 );
 
 /** Faults last at least this long, even if processes multicast as fast as they can. */
-const SHORTEST_FAULT_PERIOD_MS = 100;
+const MIN_FAULT_PERIOD_MS = 100;
 
 /** Returns a fault period that lasts about as long as the load. Later faults would have no effect. */
 export function defaultFaultPeriodMs(
@@ -157,10 +157,10 @@ export function defaultFaultPeriodMs(
   },
 ): Millis {
   const loadMs = Math.ceil(messages * (intervalMinMs + intervalMaxMs) / 2);
-  return Math.max(SHORTEST_FAULT_PERIOD_MS, loadMs);
+  return Math.max(MIN_FAULT_PERIOD_MS, loadMs);
 }
 
-/** The number of faults that occurred in a run. */
+/** The number of faults that occurred in a run. The keys are part of the JSON output. */
 export interface FaultCounts {
   /** Datagrams lost by `lossRate`. */
   lost: number;
@@ -199,11 +199,11 @@ export function noFaultCounts(): FaultCounts {
   };
 }
 
-/** Adds each count of `more` to the same count of `total`. */
+/** Adds each count of `increments` to the same count of `total`. */
 export function addFaultCounts<Counts extends Record<keyof Counts, number>>(
   total: Counts,
-  more: Readonly<Counts>,
+  increments: Readonly<Counts>,
 ): void {
   const sums: Record<keyof Counts, number> = total;
-  for (const key of Object.keys(total) as (keyof Counts)[]) sums[key] += more[key];
+  for (const key of Object.keys(total) as (keyof Counts)[]) sums[key] += increments[key];
 }

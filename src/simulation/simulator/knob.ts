@@ -1,6 +1,6 @@
 /**
- * Declares the knobs of a simulator. One declaration gives a knob's type, default, command-line option
- * and help text.
+ * Declares the knobs of a simulator: its tunable parameters. One declaration gives a knob's type,
+ * default, command-line option and help text.
  *
  * A table of knobs is keyed by the fields of the run that they set, in the order of the help.
  * Declarations are plain data; `simulation/cli/knobs.ts` derives the option parsers from them.
@@ -101,7 +101,7 @@ export const MTU = bytes(1280, 65_535);
 /** A share or probability from 0 to 1, written as a percentage. */
 export const SHARE: Kind<number> = { type: "share" };
 export const SWITCH: Kind<boolean> = { type: "switch" };
-/** Bytes per second, written in bits. */
+/** Stored in bytes per second, but written in bits per second. */
 export const BIT_RATE: Kind<number> = { type: "bit-rate" };
 export const PLANNED_MOMENTS: Kind<FaultPlan["crashes"]> = { type: "planned-moments" };
 export const PLANNED_PAUSES: Kind<FaultPlan["stops"]> = { type: "planned-pauses" };
@@ -110,7 +110,7 @@ export const PLANNED_CUTS: Kind<FaultPlan["cuts"]> = { type: "planned-cuts" };
 export type Flag = `--${string}`;
 
 /** A knob's option, or its option followed by a former name that is still accepted. */
-type Names<F extends Flag> = F | readonly [flag: F, former: Flag];
+type FlagNames<F extends Flag> = F | readonly [flag: F, former: Flag];
 
 /**
  * Where a run stores a knob's value.
@@ -140,7 +140,7 @@ export type KnobsFor<Fields> = { readonly [Field in keyof Fields]?: Knob<Fields[
 
 /** Declares a field of `run.faults`. */
 export function fault<T, F extends Flag>(
-  names: Names<F>,
+  names: FlagNames<F>,
   kind: Kind<T>,
   defaultValue: NoInfer<T>,
   help: string,
@@ -150,7 +150,7 @@ export function fault<T, F extends Flag>(
 
 /** Declares a field of the run. */
 export function setting<T, F extends Flag>(
-  names: Names<F>,
+  names: FlagNames<F>,
   kind: Kind<T>,
   defaultValue: NoInfer<T>,
   help: string,
@@ -160,7 +160,7 @@ export function setting<T, F extends Flag>(
 
 /** Declares a field that the run may omit. Its help must state what applies then. */
 export function optional<T, F extends Flag>(
-  names: Names<F>,
+  names: FlagNames<F>,
   kind: Kind<T>,
   help: string,
 ): Knob<T, F, "optional"> {
@@ -169,7 +169,7 @@ export function optional<T, F extends Flag>(
 
 /** Declares the two fields `KEYMinMs` and `KEYMaxMs` of the run. */
 export function range<F extends Flag>(
-  names: Names<F>,
+  names: FlagNames<F>,
   defaultValue: Interval,
   help: string,
 ): Knob<Interval, F, "range"> {
@@ -177,7 +177,9 @@ export function range<F extends Flag>(
   return { scope: "range", ...splitNames(names), kind, default: defaultValue, help };
 }
 
-function splitNames<F extends Flag>(names: Names<F>): { flag: F; formerFlag: Flag | undefined } {
+function splitNames<F extends Flag>(
+  names: FlagNames<F>,
+): { flag: F; formerFlag: Flag | undefined } {
   if (typeof names === "string") return { flag: names, formerFlag: undefined };
   return { flag: names[0], formerFlag: names[1] };
 }
@@ -186,20 +188,20 @@ function splitNames<F extends Flag>(names: Names<F>): { flag: F; formerFlag: Fla
 export type ValueOf<K> = K extends Knob<infer T> ? T : never;
 
 /** The fields that the knobs of one scope declare. */
-type Values<Table, S extends Scope> = {
+type ScopeValues<Table, S extends Scope> = {
   readonly [Field in keyof Table as Table[Field] extends { scope: S } ? Field : never]: ValueOf<
     Table[Field]
   >;
 };
 
 /** The fields of `run.faults` that a table declares. */
-export type FaultValues<Table> = Values<Table, "fault">;
+export type FaultValues<Table> = ScopeValues<Table, "fault">;
 
 /** The fields of the run that a table declares. */
 export type SettingValues<Table> =
-  & Values<Table, "setting">
-  & Partial<Values<Table, "optional">>
-  & Readonly<Record<`${keyof Values<Table, "range"> & string}${"MinMs" | "MaxMs"}`, Millis>>;
+  & ScopeValues<Table, "setting">
+  & Partial<ScopeValues<Table, "optional">>
+  & Readonly<Record<`${keyof ScopeValues<Table, "range"> & string}${"MinMs" | "MaxMs"}`, Millis>>;
 
 /** Returns the default of each field of `run.faults` that a table declares. */
 export function faultDefaults<Table extends KnobTable>(table: Table): FaultValues<Table> {

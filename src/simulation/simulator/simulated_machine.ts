@@ -10,7 +10,7 @@ import type { FaultSpans } from "./fault_spans.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
 /** A process whose timer fires more often than this in a millisecond is busy-waiting. */
-const TICKS_PER_MS_MAX = 100;
+const MAX_TICKS_PER_MS = 100;
 
 /** A machine's clock, with its own rate and offset. */
 export class MachineClock {
@@ -47,12 +47,12 @@ export class MachineClock {
     return missedMs;
   }
 
-  /** Returns the virtual time at which the clock reads `reading`, unless it stops before. */
+  /** Returns the virtual time at which the clock reads `reading`, assuming that it doesn't stop. */
   trueTime(reading: Millis): Millis {
     return (reading - this.#offsetMs) / this.#rate;
   }
 
-  /** Runs `action` `lateMs` after the clock reads `reading`. */
+  /** Runs `action` when the clock reads `reading`, plus a delay of `lateMs`. */
   at(reading: Millis, lateMs: Millis, action: () => void): void {
     // The extra microsecond compensates for rounding between the two clocks.
     const atMs = Math.max(this.#time.nowMs, this.trueTime(reading)) + lateMs + 0.001;
@@ -65,7 +65,7 @@ interface MachineWorld {
     readonly faults: {
       /** How many bytes the machine buffers for a paused process; further datagrams are lost. */
       readonly bufferBytes: number;
-      /** Timers fire up to this late. */
+      /** The maximum delay of a timer. */
       readonly lateMaxMs: Millis;
     };
   };
@@ -107,13 +107,15 @@ export class SimulatedMachine<
   protected process: Process | null = null;
   protected isInTurn = false;
   /** The number of overlapping pauses in effect. */
-  #pauses = 0;
+  #pauseCount = 0;
   /** The input that arrived during a pause, in order. */
-  #waiting: (() => void)[] = [];
-  #waitingBytes = 0;
-  /** How often the timer has fired since `#ticksSince`, within a millisecond. */
-  #ticks = 0;
-  #ticksSince: Millis = 0;
+  #bufferedInputs: (() => void)[] = [];
+  #bufferedBytes = 0;
+  /**
+   * The number of times that the timer has fired since `#tickWindowStart`, within a millisecond.
+   */
+  #tickCount = 0;
+  #tickWindowStart: Millis = 0;
 
   constructor(world: World, random: Random, self: ProcessId, rate: number) {
     this.world = world;
@@ -128,25 +130,25 @@ export class SimulatedMachine<
   }
 
   get isPaused(): boolean {
-    return this.#pauses > 0;
+    return this.#pauseCount > 0;
   }
 
   pause(): void {
-    this.#pauses++;
+    this.#pauseCount++;
     this.world.spans.begin("pause", this.self);
   }
 
   /** Ends one pause. The process continues when the last one has ended. */
   resume(): void {
-    if (this.#pauses === 0 || --this.#pauses > 0) return;
+    if (this.#pauseCount === 0 || --this.#pauseCount > 0) return;
     this.world.spans.end("pause", this.self);
     this.catchUp();
   }
 
   /** Ends all pauses. */
   heal(): void {
-    if (this.#pauses === 0) return;
-    this.#pauses = 1;
+    if (this.#pauseCount === 0) return;
+    this.#pauseCount = 1;
     this.resume();
   }
 
@@ -154,8 +156,8 @@ export class SimulatedMachine<
   protected catchUp(): void {
     // Timers may fire before or after the waiting input is read.
     if (this.random.chance(0.5)) this.#tick();
-    while (this.#waiting.length > 0 && !this.isPaused) this.#waiting.shift()!();
-    if (this.#waiting.length === 0) this.#waitingBytes = 0;
+    while (this.#bufferedInputs.length > 0 && !this.isPaused) this.#bufferedInputs.shift()!();
+    if (this.#bufferedInputs.length === 0) this.#bufferedBytes = 0;
     // The timer may have fired during the pause.
     if (this.process !== null) this.process.tickAt = Infinity;
     this.setTimer();
@@ -164,20 +166,20 @@ export class SimulatedMachine<
   /** Registers a process that has just started. */
   protected registerProcess(process: Process): void {
     this.process = process;
-    this.#ticks = 0;
+    this.#tickCount = 0;
     this.world.spans.up(this.self);
     this.world.begun(this.self);
   }
 
   /** Removes the process and its queued input. */
-  protected removeProcess(why: "crash" | "leave"): void {
-    this.world.counts[why === "crash" ? "crashed" : "left"]++;
-    this.world.spans.begin(why, this.self);
+  protected removeProcess(reason: "crash" | "leave"): void {
+    this.world.counts[reason === "crash" ? "crashed" : "left"]++;
+    this.world.spans.begin(reason, this.self);
     this.world.spans.end("pause", this.self);
     this.process = null;
-    this.#pauses = 0;
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    this.#pauseCount = 0;
+    this.#bufferedInputs = [];
+    this.#bufferedBytes = 0;
   }
 
   /**
@@ -187,9 +189,9 @@ export class SimulatedMachine<
   protected hasRoom(bytes: number): boolean {
     if (!this.isPaused) return true;
     const { bufferBytes } = this.world.options.faults;
-    const isFull = this.#waitingBytes + bytes > bufferBytes;
+    const isFull = this.#bufferedBytes + bytes > bufferBytes;
     if (isFull) this.world.counts.overflowed++;
-    else this.#waitingBytes += bytes;
+    else this.#bufferedBytes += bytes;
     return !isFull;
   }
 
@@ -197,13 +199,13 @@ export class SimulatedMachine<
   protected handleInput(input: (node: Node, now: Millis) => void): void {
     const { process } = this;
     if (process === null) return;
-    const runTurn = () => {
+    const runInput = () => {
       if (this.process !== process) return;
-      this.#runTurn(() => input(process.node, this.clock.now));
+      this.#callProtocol(() => input(process.node, this.clock.now));
       this.setTimer();
     };
-    if (this.isPaused) this.#waiting.push(runTurn);
-    else runTurn();
+    if (this.isPaused) this.#bufferedInputs.push(runInput);
+    else runInput();
   }
 
   /** Sets a timer for the process's deadline. */
@@ -235,16 +237,16 @@ export class SimulatedMachine<
     if (process === null || this.isPaused) return;
     process.tickAt = Infinity;
     const { nowMs } = this.world.time;
-    if (nowMs - this.#ticksSince >= 1) {
-      this.#ticks = 0;
-      this.#ticksSince = nowMs;
+    if (nowMs - this.#tickWindowStart >= 1) {
+      this.#tickCount = 0;
+      this.#tickWindowStart = nowMs;
     }
-    if (++this.#ticks > TICKS_PER_MS_MAX) return this.world.defect(`node ${this.self} spins`);
+    if (++this.#tickCount > MAX_TICKS_PER_MS) return this.world.defect(`node ${this.self} spins`);
     const { now } = this.clock;
-    if (process.node.deadline <= now) this.#runTurn(() => process.node.tick(now));
+    if (process.node.deadline <= now) this.#callProtocol(() => process.node.tick(now));
   }
 
-  #runTurn(work: () => void): void {
+  #callProtocol(work: () => void): void {
     this.isInTurn = true;
     try {
       work();

@@ -30,7 +30,7 @@ export interface SimulatedNetworkOptions {
   readonly links: SimulatedLinks | null;
   /** The capacity of each link; unlimited if omitted. */
   readonly capacity?: Capacity | undefined;
-  /** The random stream reserved for links. */
+  /** The PRNG stream reserved for links. */
   readonly random: Random;
   /** Counts faults as they occur. */
   readonly counts: FaultCounts;
@@ -49,31 +49,31 @@ export class SimulatedNetwork {
   readonly #options: SimulatedNetworkOptions;
   readonly #size: number;
   readonly #random: Random;
-  readonly #tailMs: Millis;
+  readonly #meanExtraDelayMs: Millis;
   /** The link from p to q is at `p * size + q`; null without a topology. */
   readonly #links: readonly SimulatedLink[] | null;
   /** The number of partitions that cut each link, with the same index. */
-  readonly #cuts: Uint8Array;
+  readonly #cutCounts: Uint8Array;
   /** When each link's clog ends. */
   readonly #cloggedUntil: Float64Array;
   /** Null if capacity is unlimited. */
-  readonly #bottlenecks: Bottlenecks | null;
+  readonly #linkQueues: Bottlenecks | null;
   readonly #attacker: Attacker | null;
-  #healed = false;
+  #isHealed = false;
 
   constructor(options: SimulatedNetworkOptions) {
     const { size, faults, links, capacity, random, attacker } = options;
     this.#options = options;
     this.#size = size;
     this.#random = random;
-    this.#tailMs = Math.max(0, faults.delayMeanMs - faults.delayMinMs);
+    this.#meanExtraDelayMs = Math.max(0, faults.delayMeanMs - faults.delayMinMs);
     this.#links = links === null ? null : Array.from(
       { length: size * size },
       (_, link) => links(Math.floor(link / size), link % size),
     );
-    this.#cuts = new Uint8Array(size * size);
+    this.#cutCounts = new Uint8Array(size * size);
     this.#cloggedUntil = new Float64Array(size * size);
-    this.#bottlenecks = capacity === undefined ? null : new Bottlenecks(size * size, capacity);
+    this.#linkQueues = capacity === undefined ? null : new Bottlenecks(size * size, capacity);
     this.#attacker = attacker === undefined || faults.strangerRate === 0
       ? null
       : new Attacker(size, faults.strangerRate, attacker);
@@ -103,7 +103,7 @@ export class SimulatedNetwork {
     const { faults, counts } = this.#options;
     const topologyLink = this.#links?.[link];
     if (this.#attacker?.intercept(from, to, now / 1000)) counts.forged++;
-    if (this.#cuts[link]! > 0) {
+    if (this.#cutCounts[link]! > 0) {
       counts.cut++;
       return "cut";
     }
@@ -111,41 +111,39 @@ export class SimulatedNetwork {
       counts.lost++;
       return "lost";
     }
-    if (this.#bottlenecks?.exceedsMtu(bytes, now)) {
+    if (this.#linkQueues?.exceedsMtu(bytes, now)) {
       counts.swallowed++;
       return "lost";
     }
-    const departure = this.#bottlenecks === null
-      ? now
-      : this.#bottlenecks.enqueue(link, now, bytes);
+    const departure = this.#linkQueues === null ? now : this.#linkQueues.enqueue(link, now, bytes);
     if (departure === null) {
       counts.overflowed++;
       return "lost";
     }
-    arrive(this.#arrival(link, topologyLink, departure), false);
+    arrive(this.#drawArrivalTime(link, topologyLink, departure), false);
     if (!this.#occurs(faults.duplicateRate, topologyLink?.duplicateRate)) return "passed";
     counts.duplicated++;
-    arrive(this.#arrival(link, topologyLink, departure), true);
+    arrive(this.#drawArrivalTime(link, topologyLink, departure), true);
     return "doubled";
   }
 
   /** Returns the current queueing delay of a link. */
   waitMs(from: ProcessId, to: ProcessId, now: Micros): Millis {
-    return this.#bottlenecks?.waitMs(from * this.#size + to, now) ?? 0;
+    return this.#linkQueues?.waitMs(from * this.#size + to, now) ?? 0;
   }
 
-  /** Cuts a link. It stays cut until `join` has been called as often as `cut`. */
+  /** Cuts a link. It stays cut until `restoreLink` has been called as often as `cut`. */
   cut(from: ProcessId, to: ProcessId): void {
-    this.#cuts[from * this.#size + to]! += 1;
+    this.#cutCounts[from * this.#size + to]! += 1;
   }
 
   isCut(from: ProcessId, to: ProcessId): boolean {
-    return this.#cuts[from * this.#size + to]! > 0;
+    return this.#cutCounts[from * this.#size + to]! > 0;
   }
 
   /** Undoes one cut. */
   join(from: ProcessId, to: ProcessId): void {
-    this.#cuts[from * this.#size + to]! -= 1;
+    this.#cutCounts[from * this.#size + to]! -= 1;
   }
 
   /** Delays the datagrams on a link until after `until`. */
@@ -158,18 +156,18 @@ export class SimulatedNetwork {
    * Stops all loss, duplication, reordering and clogs. Cuts remain until the caller undoes them.
    */
   heal(): void {
-    this.#healed = true;
+    this.#isHealed = true;
     this.#cloggedUntil.fill(0);
   }
 
-  #arrival(link: number, topologyLink: SimulatedLink | undefined, now: Micros): Micros {
-    const delayMs = this.#delayMs(topologyLink);
-    const start = this.#cloggedUntil[link]!;
-    if (start > now) this.#options.counts.clogged++;
-    return Math.max(now, start) + Math.max(1, Math.round(delayMs * 1000));
+  #drawArrivalTime(link: number, topologyLink: SimulatedLink | undefined, now: Micros): Micros {
+    const delayMs = this.#drawDelayMs(topologyLink);
+    const cloggedUntil = this.#cloggedUntil[link]!;
+    if (cloggedUntil > now) this.#options.counts.clogged++;
+    return Math.max(now, cloggedUntil) + Math.max(1, Math.round(delayMs * 1000));
   }
 
-  #delayMs(topologyLink: SimulatedLink | undefined): Millis {
+  #drawDelayMs(topologyLink: SimulatedLink | undefined): Millis {
     const { delayMinMs, reorderRate } = this.#options.faults;
     let delayMs = delayMinMs;
     if (topologyLink !== undefined) {
@@ -178,7 +176,7 @@ export class SimulatedNetwork {
         this.#random.between(-topologyLink.jitterMs, topologyLink.jitterMs) + topologyLink.delayMs,
       );
     }
-    if (this.#tailMs > 0) delayMs += this.#random.exponential(this.#tailMs);
+    if (this.#meanExtraDelayMs > 0) delayMs += this.#random.exponential(this.#meanExtraDelayMs);
     if (this.#occurs(reorderRate, topologyLink?.reorderRate)) {
       delayMs += this.#random.between(0, REORDER_MS);
     }
@@ -190,7 +188,7 @@ export class SimulatedNetwork {
    * rates are zero.
    */
   #occurs(rate: number, linkRate = 0): boolean {
-    if (this.#healed || (rate === 0 && linkRate === 0)) return false;
+    if (this.#isHealed || (rate === 0 && linkRate === 0)) return false;
     return this.#random.chance(rate + linkRate - rate * linkRate);
   }
 }
@@ -199,30 +197,30 @@ export class SimulatedNetwork {
 export class ArrivalOrder {
   readonly #size: number;
   /** The highest datagram number that has arrived on each link. */
-  readonly #latest: Float64Array;
-  #sent = 0;
+  readonly #highestArrived: Float64Array;
+  #sentCount = 0;
 
   /** @param size The number of processes. */
   constructor(size: number) {
     this.#size = size;
-    this.#latest = new Float64Array(size * size);
+    this.#highestArrived = new Float64Array(size * size);
   }
 
   /** The number of datagrams sent. */
   get sentCount(): number {
-    return this.#sent;
+    return this.#sentCount;
   }
 
   /** Returns the number of a new datagram. */
   sent(): number {
-    return ++this.#sent;
+    return ++this.#sentCount;
   }
 
   /** Records an arrival; returns whether another datagram overtook it. */
   isOvertaken(number: number, from: ProcessId, to: ProcessId): boolean {
     const link = from * this.#size + to;
-    if (number < this.#latest[link]!) return true;
-    this.#latest[link] = number;
+    if (number < this.#highestArrived[link]!) return true;
+    this.#highestArrived[link] = number;
     return false;
   }
 }
@@ -239,7 +237,8 @@ export interface SentDatagram {
 
 /**
  * The outcome of a copy that crossed the network: read by its receiver (`arrived`), dropped by a
- * full buffer (`overflowed`), or sent to a crashed process (`unheard`).
+ * full buffer (`overflowed`), or sent to a process that is down (`unheard`). The values are part of
+ * the report format.
  */
 export type CopyOutcome = "arrived" | "overflowed" | "unheard";
 
@@ -250,7 +249,7 @@ export interface NetworkObserver {
    * Reports the outcome of a copy of datagram `number`: the original, or the network's duplicate.
    * Cut and lost datagrams have no copies, and some copies are still in flight when the run ends.
    */
-  settled(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void;
+  settled(number: number, isDuplicate: boolean, outcome: CopyOutcome, now: Millis): void;
   /** Reports that a process is slow until `end`. */
   slowed(process: ProcessId, end: Millis): void;
   /** Reports the start of a fault. */

@@ -1,11 +1,11 @@
 /**
- * The random streams of a simulated run. Each purpose has its own, so that drawing from one doesn't
- * affect the others.
+ * The PRNG streams of a simulated run. Each purpose has its own stream, so that drawing from one
+ * doesn't affect the others.
  */
 
 import { Random } from "../../base/random.ts";
 
-/** A source of random streams that replaces the seed. */
+/** A source of PRNG streams that replaces the seed. */
 export interface Draws {
   stream(labels: readonly number[]): Random;
 }
@@ -17,7 +17,7 @@ export interface Seeded {
   readonly draws?: Draws;
 }
 
-/** Returns the run's random stream with these labels. */
+/** Returns the run's PRNG stream with these labels. */
 export function randomStream({ seed, draws }: Seeded, ...labels: readonly number[]): Random {
   return draws?.stream(labels) ?? new Random([seed, ...labels]);
 }

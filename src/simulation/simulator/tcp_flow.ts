@@ -1,7 +1,7 @@
 /**
  * A model of a bulk TCP connection, as competing traffic. It has CUBIC's window, unlimited SACK,
  * time-based loss detection as in RACK (RFC 8985), retransmission timeouts (RFC 6298), and a slow
- * start that ends when the round trip grows, as in Linux. It doesn't pace.
+ * start that ends when the round trip grows, as in Linux. It has no pacing.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -13,17 +13,17 @@ export const SEGMENT_BYTES = 1500;
 const ACKNOWLEDGEMENT_BYTES = 72;
 
 /** The shortest timeout, as in Linux. */
-const TIMEOUT_MIN_MS: Millis = 200;
-const TIMEOUT_MAX_MS: Millis = 120_000;
+const MIN_RTO_MS: Millis = 200;
+const MAX_RTO_MS: Millis = 120_000;
 
 /**
- * Slow start ends when this many samples show that the round trip has grown by an eighth, within
- * these bounds (HyStart; Ha and Rhee 2011).
+ * Slow start ends when `MIN_RTT_SAMPLES` samples show that the round trip has grown by an eighth,
+ * clamped to these bounds (HyStart; Ha and Rhee 2011).
  */
-const GROWTH = 1 / 8;
-const GROWTH_MIN_MS: Millis = 4;
-const GROWTH_MAX_MS: Millis = 16;
-const RTT_SAMPLES_MIN = 8;
+const RTT_GROWTH_RATIO = 1 / 8;
+const MIN_RTT_GROWTH_MS: Millis = 4;
+const MAX_RTT_GROWTH_MS: Millis = 16;
+const MIN_RTT_SAMPLES = 8;
 
 /** Sends a packet to the other end, and calls `arrive` when it gets there. */
 export type Send = (bytes: number, arrive: () => void) => void;
@@ -38,22 +38,22 @@ interface Arrival {
 export class TcpFlow {
   readonly #time: VirtualTime;
   readonly #send: Send;
-  readonly #answer: Send;
+  readonly #sendAck: Send;
   /** Called when a segment arrives for the first time. */
   readonly #onSegment: () => void;
   readonly #window = new CubicWindow();
 
   // The receiver's state: the segments received.
-  readonly #received = new Set<number>();
-  /** All copies in order of arrival. An acknowledgement carries their number. */
+  readonly #receivedSegments = new Set<number>();
+  /** All copies in order of arrival. An acknowledgement carries the length of this list. */
   readonly #arrivals: Arrival[] = [];
 
   // The sender's state: the number of arrivals acknowledged, and the next new segment.
-  #acknowledged = 0;
-  #next = 0;
+  #ackedCount = 0;
+  #nextSegment = 0;
   /** The send time of each segment in flight, in the order of sending. */
   readonly #inFlight = new Map<number, Millis>();
-  readonly #lost = new Set<number>();
+  readonly #lostSegments = new Set<number>();
   /** The send time of the most recently sent segment that has been acknowledged. */
   #latestSentAt: Millis = -Infinity;
   /**
@@ -62,18 +62,20 @@ export class TcpFlow {
    */
   #reducedAt: Millis = -Infinity;
   #minRttMs: Millis = Infinity;
-  /** In slow start: when the current round began, and the number and minimum of its RTT samples. */
-  #roundAt: Millis = 0;
+  /**
+   * In slow start: when the current round started, and the number and minimum of its RTT samples.
+   */
+  #roundStartedAt: Millis = 0;
   #samplesInRound = 0;
   #minRttInRoundMs: Millis = Infinity;
-  #smoothedMs: Millis = 0;
-  #variationMs: Millis = 0;
+  #smoothedRttMs: Millis = 0;
+  #rttVariationMs: Millis = 0;
   #timeoutMs: Millis = 1000;
   #timeoutAt: Millis = Infinity;
 
   /** Starts sending immediately. */
   constructor(
-    { time, send, answer, onSegment }: {
+    { time, send, answer: sendAck, onSegment }: {
       readonly time: VirtualTime;
       readonly send: Send;
       readonly answer: Send;
@@ -82,16 +84,16 @@ export class TcpFlow {
   ) {
     this.#time = time;
     this.#send = send;
-    this.#answer = answer;
+    this.#sendAck = sendAck;
     this.#onSegment = onSegment;
     this.#fillWindow();
   }
 
   #fillWindow(): void {
     while (this.#inFlight.size < this.#window.segments) {
-      const [lost] = this.#lost;
-      const segment = lost ?? this.#next++;
-      this.#lost.delete(segment);
+      const [lostSegment] = this.#lostSegments;
+      const segment = lostSegment ?? this.#nextSegment++;
+      this.#lostSegments.delete(segment);
       const sentAt = this.#time.nowMs;
       this.#inFlight.set(segment, sentAt);
       this.#send(SEGMENT_BYTES, () => this.#receive({ segment, sentAt }));
@@ -100,41 +102,44 @@ export class TcpFlow {
   }
 
   #receive(arrival: Arrival): void {
-    if (!this.#received.has(arrival.segment)) this.#onSegment();
-    this.#received.add(arrival.segment);
+    if (!this.#receivedSegments.has(arrival.segment)) this.#onSegment();
+    this.#receivedSegments.add(arrival.segment);
     const count = this.#arrivals.push(arrival);
-    this.#answer(ACKNOWLEDGEMENT_BYTES, () => this.#onAcknowledgement(count));
+    this.#sendAck(ACKNOWLEDGEMENT_BYTES, () => this.#onAcknowledgement(count));
   }
 
   /** Handles an acknowledgement of `count` arrivals. */
   #onAcknowledgement(count: number): void {
-    if (count <= this.#acknowledged) return; // A later acknowledgement overtook this one.
+    if (count <= this.#ackedCount) return; // A later acknowledgement overtook this one.
     const now = this.#time.nowMs;
     const { sentAt } = this.#arrivals[count - 1]!;
     this.#sampleRtt(now - sentAt);
     if (this.#window.isInSlowStart) this.#checkSlowStart(sentAt);
-    for (; this.#acknowledged < count; this.#acknowledged++) {
-      this.#confirm(this.#arrivals[this.#acknowledged]!, now);
+    for (; this.#ackedCount < count; this.#ackedCount++) {
+      this.#markAcked(this.#arrivals[this.#ackedCount]!, now);
     }
     this.#restartTimer();
     this.#findLosses();
     this.#fillWindow();
   }
 
-  #confirm({ segment, sentAt }: Arrival, now: Millis): void {
+  #markAcked({ segment, sentAt }: Arrival, now: Millis): void {
     this.#latestSentAt = Math.max(this.#latestSentAt, sentAt);
-    this.#lost.delete(segment);
+    this.#lostSegments.delete(segment);
     if (!this.#inFlight.delete(segment) || sentAt <= this.#reducedAt) return;
-    this.#window.acknowledged(now / 1000, this.#smoothedMs / 1000);
+    this.#window.acknowledged(now / 1000, this.#smoothedRttMs / 1000);
   }
 
-  /** Declares segments lost that were sent clearly before an acknowledged one. */
+  /**
+   * Declares a segment lost if it was sent more than the reordering window before an acknowledged
+   * one.
+   */
   #findLosses(): void {
     const reorderWindowMs = this.#minRttMs / 4;
     for (const [segment, sentAt] of this.#inFlight) {
       if (sentAt + reorderWindowMs >= this.#latestSentAt) return;
       this.#inFlight.delete(segment);
-      this.#lost.add(segment);
+      this.#lostSegments.add(segment);
       if (sentAt <= this.#reducedAt) continue;
       this.#reducedAt = this.#time.nowMs;
       this.#window.lost();
@@ -143,29 +148,29 @@ export class TcpFlow {
 
   #sampleRtt(rttMs: Millis): void {
     this.#minRttMs = Math.min(this.#minRttMs, rttMs);
-    const isFirst = this.#smoothedMs === 0;
-    this.#variationMs = isFirst
+    const isFirst = this.#smoothedRttMs === 0;
+    this.#rttVariationMs = isFirst
       ? rttMs / 2
-      : this.#variationMs * 3 / 4 + Math.abs(this.#smoothedMs - rttMs) / 4;
-    this.#smoothedMs = isFirst ? rttMs : this.#smoothedMs * 7 / 8 + rttMs / 8;
-    this.#timeoutMs = Math.max(TIMEOUT_MIN_MS, this.#smoothedMs + 4 * this.#variationMs);
+      : this.#rttVariationMs * 3 / 4 + Math.abs(this.#smoothedRttMs - rttMs) / 4;
+    this.#smoothedRttMs = isFirst ? rttMs : this.#smoothedRttMs * 7 / 8 + rttMs / 8;
+    this.#timeoutMs = Math.max(MIN_RTO_MS, this.#smoothedRttMs + 4 * this.#rttVariationMs);
   }
 
   /** Ends slow start when a queue builds up. */
   #checkSlowStart(sentAt: Millis): void {
     const now = this.#time.nowMs;
-    if (sentAt >= this.#roundAt) {
-      this.#roundAt = now;
+    if (sentAt >= this.#roundStartedAt) {
+      this.#roundStartedAt = now;
       this.#samplesInRound = 0;
       this.#minRttInRoundMs = Infinity;
     }
     this.#minRttInRoundMs = Math.min(this.#minRttInRoundMs, now - sentAt);
     const growthMs = Math.min(
-      Math.max(GROWTH_MIN_MS, this.#minRttMs * GROWTH),
-      GROWTH_MAX_MS,
+      Math.max(MIN_RTT_GROWTH_MS, this.#minRttMs * RTT_GROWTH_RATIO),
+      MAX_RTT_GROWTH_MS,
     );
     const hasGrown = this.#minRttInRoundMs > this.#minRttMs + growthMs;
-    if (++this.#samplesInRound >= RTT_SAMPLES_MIN && hasGrown) this.#window.exitSlowStart();
+    if (++this.#samplesInRound >= MIN_RTT_SAMPLES && hasGrown) this.#window.exitSlowStart();
   }
 
   #restartTimer(): void {
@@ -182,8 +187,8 @@ export class TcpFlow {
   #onTimer(): void {
     if (this.#time.nowMs < this.#timeoutAt) return this.#setTimer();
     this.#timeoutAt = Infinity;
-    this.#timeoutMs = Math.min(TIMEOUT_MAX_MS, 2 * this.#timeoutMs);
-    for (const segment of this.#inFlight.keys()) this.#lost.add(segment);
+    this.#timeoutMs = Math.min(MAX_RTO_MS, 2 * this.#timeoutMs);
+    for (const segment of this.#inFlight.keys()) this.#lostSegments.add(segment);
     this.#inFlight.clear();
     this.#reducedAt = this.#time.nowMs;
     this.#window.timedOut();

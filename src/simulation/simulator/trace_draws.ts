@@ -18,29 +18,29 @@ export type StreamStates = Readonly<Record<string, string>>;
 
 const WORD_DIGITS = 8;
 
-/** Replays the known streams, and records every stream that is used. */
+/** Replays the saved streams, and records every stream that is used. */
 export class TraceDraws implements Draws {
   readonly #seed: number;
-  readonly #known: StreamStates;
-  readonly #recorded = new Map<string, string>();
+  readonly #savedStates: StreamStates;
+  readonly #recordedStates = new Map<string, string>();
 
-  /** @param seed The seed for streams that aren't in `known`. */
-  constructor(seed: number, known: StreamStates = {}) {
+  /** @param seed The seed for streams that aren't in `savedStates`. */
+  constructor(seed: number, savedStates: StreamStates = {}) {
     this.#seed = seed;
-    this.#known = known;
+    this.#savedStates = savedStates;
   }
 
   /** The streams that the run has used so far. */
   get recorded(): StreamStates {
-    return Object.fromEntries(this.#recorded);
+    return Object.fromEntries(this.#recordedStates);
   }
 
   stream(labels: readonly number[]): Random {
     return new Random([this.#seed, ...labels], (words) => {
       const name = words.slice(1).join();
-      const known = this.#known[name];
-      const generator = known === undefined ? seededGenerator(words) : parseState(known);
-      this.#recorded.set(name, formatState(generator));
+      const savedState = this.#savedStates[name];
+      const generator = savedState === undefined ? seededGenerator(words) : parseState(savedState);
+      this.#recordedStates.set(name, formatState(generator));
       return generator;
     });
   }

@@ -6,9 +6,9 @@
  */
 
 export class TraceHash {
-  #a = 0x9747b28c | 0;
-  #b = 0x3c6ef372 | 0;
-  #words = 0;
+  #laneA = 0x9747b28c | 0;
+  #laneB = 0x3c6ef372 | 0;
+  #wordCount = 0;
 
   /** Adds a non-negative integer up to 2^53. */
   add(value: number): void {
@@ -24,21 +24,22 @@ export class TraceHash {
 
   /** 16 hexadecimal digits. */
   get hex(): string {
-    return hex32(finish(this.#a ^ this.#words)) + hex32(finish(this.#b ^ this.#words));
+    return hex32(finalize(this.#laneA ^ this.#wordCount)) +
+      hex32(finalize(this.#laneB ^ this.#wordCount));
   }
 
   #mix(word: number): void {
-    this.#words++;
+    this.#wordCount++;
     let k = Math.imul(word, 0xcc9e2d51);
     k = Math.imul((k << 15) | (k >>> 17), 0x1b873593);
-    const a = this.#a ^ k;
-    this.#a = (Math.imul((a << 13) | (a >>> 19), 5) + 0xe6546b64) | 0;
-    const b = this.#b ^ Math.imul(word, 0x85ebca6b);
-    this.#b = (Math.imul((b << 17) | (b >>> 15), 0x9e3779b1) + 0x7feb352d) | 0;
+    const a = this.#laneA ^ k;
+    this.#laneA = (Math.imul((a << 13) | (a >>> 19), 5) + 0xe6546b64) | 0;
+    const b = this.#laneB ^ Math.imul(word, 0x85ebca6b);
+    this.#laneB = (Math.imul((b << 17) | (b >>> 15), 0x9e3779b1) + 0x7feb352d) | 0;
   }
 }
 
-function finish(hash: number): number {
+function finalize(hash: number): number {
   let h = hash ^ (hash >>> 16);
   h = Math.imul(h, 0x85ebca6b);
   h ^= h >>> 13;

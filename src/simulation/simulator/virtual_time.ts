@@ -11,10 +11,10 @@ export type Micros = number;
 export class VirtualTime {
   readonly #queue = new DueQueue<() => void>();
   /** Actions that run once nothing else is due at the current time. */
-  readonly #deferred: (() => void)[] = [];
+  readonly #deferredActions: (() => void)[] = [];
   readonly #hash = new TraceHash();
   #now: Micros = 0;
-  #events = 0;
+  #eventCount = 0;
 
   /** The time since the start. */
   get nowMs(): Millis {
@@ -27,15 +27,15 @@ export class VirtualTime {
 
   /** When the next action runs; Infinity if none is scheduled. */
   get nextDue(): Micros {
-    return this.#deferred.length > 0 ? this.#now : this.#queue.nextDue;
+    return this.#deferredActions.length > 0 ? this.#now : this.#queue.nextDue;
   }
 
   /** The number of actions run so far. */
   get events(): number {
-    return this.#events;
+    return this.#eventCount;
   }
 
-  /** The hash of all action times and noted values. */
+  /** The hash of all action times and added values. */
   get traceHash(): string {
     return this.#hash.hex;
   }
@@ -57,7 +57,7 @@ export class VirtualTime {
 
   /** Runs an action after everything else that is due now, like `setImmediate`. */
   defer(action: () => void): void {
-    this.#deferred.push(action);
+    this.#deferredActions.push(action);
   }
 
   /** Adds a number to the trace hash. */
@@ -68,11 +68,11 @@ export class VirtualTime {
   /** Runs the next action. Returns false if no action is scheduled. */
   step(): boolean {
     const { nextDue } = this.#queue;
-    const isDeferred = this.#deferred.length > 0 && nextDue > this.#now;
-    const action = isDeferred ? this.#deferred.shift() : this.#queue.pop();
+    const isDeferred = this.#deferredActions.length > 0 && nextDue > this.#now;
+    const action = isDeferred ? this.#deferredActions.shift() : this.#queue.pop();
     if (action === undefined) return false;
     if (!isDeferred) this.#now = nextDue;
-    this.#events++;
+    this.#eventCount++;
     this.#hash.add(this.#now);
     action();
     return true;

@@ -3,11 +3,11 @@
  * saved run.
  */
 
-/** Returns a proxy that behaves like `original`, except for `members`. */
-export function withOverrides<Part extends object>(original: Part, members: Partial<Part>): Part {
+/** Returns a proxy that behaves like `original`, except for the members in `overrides`. */
+export function withOverrides<Part extends object>(original: Part, overrides: Partial<Part>): Part {
   return new Proxy(original, {
     get(_, name) {
-      const owner = name in members ? members : original;
+      const owner = name in overrides ? overrides : original;
       const member: unknown = Reflect.get(owner, name, owner);
       return typeof member === "function" ? member.bind(owner) : member;
     },

@@ -11,13 +11,13 @@ import { Simulation } from "./simulation.ts";
 import { randomStream } from "./streams.ts";
 
 /**
- * The random stream for faults. Each simulation has further streams under other numbers, so that
+ * The PRNG stream for faults. Each simulation has further streams under other numbers, so that
  * drawing from one doesn't affect the others.
  */
 const FAULT_STREAM = 2;
 
 /** More events than this in a virtual second mean that time has stopped advancing. */
-const EVENTS_PER_SECOND_MAX = 2_000_000;
+const MAX_EVENTS_PER_SECOND = 2_000_000;
 
 /** The options that every simulation has. */
 interface WorldOptions {
@@ -50,8 +50,8 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   protected isOver = false;
   #defect: string | null = null;
   /** When the current virtual second started, and the number of events before it. */
-  #secondSinceMs: Millis = 0;
-  #eventsBefore = 0;
+  #windowStartMs: Millis = 0;
+  #eventsBeforeWindow = 0;
 
   constructor(options: Options) {
     super();
@@ -91,11 +91,11 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
 
   #checkProgress(): void {
     const { nowMs, events } = this.time;
-    if (nowMs - this.#secondSinceMs >= 1000) {
-      this.#secondSinceMs = nowMs;
-      this.#eventsBefore = events;
+    if (nowMs - this.#windowStartMs >= 1000) {
+      this.#windowStartMs = nowMs;
+      this.#eventsBeforeWindow = events;
     }
-    if (events - this.#eventsBefore > EVENTS_PER_SECOND_MAX) {
+    if (events - this.#eventsBeforeWindow > MAX_EVENTS_PER_SECOND) {
       this.defect("virtual time has stopped advancing");
     }
   }

@@ -189,7 +189,7 @@ ioTest("what can't be repeated is refused in one line", () =>
     await RING.refuses(`--replay ${file}`, complaint);
     for (const option of ["--report", "--compare"]) {
       await Deno.writeTextFile(file, text.replace("--loss=0%", `${option}=${folder}/diary`));
-      const foreign = `--replay: ${file}: damaged: ${option} can't be in such a file`;
+      const foreign = `--replay: ${file}: damaged: ${option} is not allowed in a saved run`;
       await RING.refuses(`--replay ${file}`, foreign);
     }
     await Deno.writeTextFile(file, text.slice(0, 700));

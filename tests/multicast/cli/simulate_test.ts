@@ -170,7 +170,7 @@ testRefusals(ORDER, [
     "--partition-mode half",
     '--partition-mode: There is no partition mode "half": use symmetric, one-way, isolate',
   ],
-  ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],
+  ["--delay-mean 2ms --delay-min 5ms", "--delay-mean must not be below --delay-min"],
   [
     "--crash 2@1s --restart 2@2s --failure-timeout none",
     "--restart: with --failure-timeout none, the membership is fixed, so no process can rejoin",

@@ -8,7 +8,7 @@ import {
 } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
 import { drawPath } from "../../../src/multicast/simulator/path_swarm.ts";
-import { ReceiveBuffer } from "../../../src/multicast/simulator/receive_buffer.ts";
+import { ReceiveBuffer } from "../../../src/multicast/simulator/path_simulation.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 
 /** A path of 10 Mbit/s. */

@@ -27,6 +27,6 @@ testCampaign(new SimulateCommand("simulate", "persistent"), {
     ],
     ["--runs 0", '--runs: expected a whole number from 1 to 1000000000, or forever, got "0"'],
     ["--participants 0", '--participants: expected a whole number from 1 to 100, got "0"'],
-    ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],
+    ["--delay-mean 2ms --delay-min 5ms", "--delay-mean must not be below --delay-min"],
   ],
 });

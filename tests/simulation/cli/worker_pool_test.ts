@@ -5,7 +5,7 @@ import { Campaign } from "../../../src/simulation/cli/campaign.ts";
 import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { CampaignPrinter } from "../../../src/simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { keepRun } from "../../../src/simulation/cli/keep_run.ts";
+import { keepRun } from "../../../src/simulation/cli/campaign.ts";
 import { ioTest } from "../../permissions.ts";
 import { isFromThread, planNumbers } from "./numbered_runs.ts";
 

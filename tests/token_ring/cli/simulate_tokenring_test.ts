@@ -24,6 +24,6 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
     ["--bug start-twize", '--bug: There is no bug "start-twize": did you mean start-twice?'],
     ["--runs 0", '--runs: expected a whole number from 1 to 1000000000, or forever, got "0"'],
     ["--nodes 0", '--nodes: expected a whole number from 1 to 64, got "0"'],
-    ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],
+    ["--delay-mean 2ms --delay-min 5ms", "--delay-mean must not be below --delay-min"],
   ],
 });
