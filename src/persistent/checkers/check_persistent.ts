@@ -16,8 +16,8 @@ import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./
 /** Returns at most one violation per property. */
 export function checkPersistent(history: PersistentHistory): PersistentViolation[] {
   const timelines = new Timelines(history.events);
-  const found = [
-    checkDurable(history, timelines),
+  const violations = [
+    checkDurability(history, timelines),
     checkSequence(history, timelines),
     ...checkLogs(history, timelines),
     ...checkTdRule(history, timelines),
@@ -27,7 +27,7 @@ export function checkPersistent(history: PersistentHistory): PersistentViolation
     checkGroupTime(history),
   ];
   return PERSISTENT_PROPERTIES.flatMap((property) =>
-    found.find((violation) => violation?.property === property) ?? []
+    violations.find((violation) => violation?.property === property) ?? []
   );
 }
 
@@ -43,10 +43,14 @@ function checkSequence(
   let last = { seq: 0, at: -Infinity };
   for (const [index, event] of events.entries()) {
     if (event.event === "restored") {
-      const kept = timelines.at(index).inherited.filter((each) => each.event === "stored");
+      const inheritedMessages = timelines.at(index).inherited.filter((event) =>
+        event.event === "stored"
+      );
       seqByRequest.clear();
-      for (const { sender, request, seq } of kept) seqByRequest.set(`${sender} ${request}`, seq);
-      last = kept.at(-1) ?? { seq: 0, at: -Infinity };
+      for (const { sender, request, seq } of inheritedMessages) {
+        seqByRequest.set(`${sender} ${request}`, seq);
+      }
+      last = inheritedMessages.at(-1) ?? { seq: 0, at: -Infinity };
     }
     if (event.event === "deleted" && event.hasLostAnswers) {
       for (const [key, seq] of seqByRequest) {
@@ -68,7 +72,11 @@ function checkSequence(
       return { ...violationAt("order", witness, seq), otherSeq: last.seq };
     }
     if (at < last.at) {
-      return violationAt("order", `${name} has time ${at}, and the one before it ${last.at}`, seq);
+      return violationAt(
+        "order",
+        `${name} has time ${at}, but the previous message has time ${last.at}`,
+        seq,
+      );
     }
     if (at !== handledAt) {
       return violationAt("order", `${name} has time ${at}, but the clock showed ${handledAt}`, seq);
@@ -79,7 +87,7 @@ function checkSequence(
 }
 
 /** Checks that every acknowledged message is stored under the acknowledged number. */
-function checkDurable(
+function checkDurability(
   { events, members }: PersistentHistory,
   timelines: Timelines,
 ): PersistentViolation | null {
@@ -92,7 +100,7 @@ function checkDurable(
     }
     const problem = messages.length === 0 ? "is not stored" : "is a different one";
     const name = members[member];
-    const witness = `${name} was told that its message is number ${seq}, which ${problem}`;
+    const witness = `${name} got an acknowledgement for message ${seq}, which ${problem}`;
     return violationAt("durable", witness, seq);
   }
   return null;

@@ -8,7 +8,7 @@ import type { PersistentHistory } from "../history/persistent_history.ts";
 import type { PersistentProperty, PersistentViolation } from "./verdict.ts";
 
 /** An upper bound on the rounding error of clocks. */
-const ROUNDING_MS: Millis = 0.01;
+const ROUNDING_ERROR_MS: Millis = 0.01;
 
 /**
  * Checks that no leader replied to a request that arrived after its term had ended, because its
@@ -18,8 +18,8 @@ export function checkLeaders({ terms = [] }: PersistentHistory): PersistentViola
   for (const [i, { leader, answered }] of terms.entries()) {
     const next = terms[i + 1];
     if (next === undefined || answered === null || answered.arrivedAt <= next.storedAt) continue;
-    const what = answered.what === "status" ? "a request for the status" : "a request";
-    const witness = `coordinator ${leader} answered ${what} that arrived ` +
+    const requestText = answered.what === "status" ? "a status request" : "a request";
+    const witness = `coordinator ${leader} answered ${requestText} that arrived ` +
       `${Math.ceil(answered.arrivedAt - next.storedAt)} ms after coordinator ${next.leader} had ` +
       "taken over";
     return violationAtTime("leader", witness, answered.arrivedAt);
@@ -28,22 +28,26 @@ export function checkLeaders({ terms = [] }: PersistentHistory): PersistentViola
 }
 
 /**
- * Checks that a new leader continues the last group time that it heard, to within the round trip of
- * that reply. It may be further ahead if leaders that it didn't hear were, because time in the
- * store never decreases.
+ * Checks that a new leader continues from the group time that it last synchronized with, to within
+ * the round trip of that exchange. The time may be further ahead if an intervening leader's was,
+ * because time in the store never decreases.
  */
 export function checkGroupTime({ terms = [] }: PersistentHistory): PersistentViolation | null {
   for (const [i, { leader, storedAt, aheadMs, heard }] of terms.entries()) {
     if (heard === null) continue;
     const { term, roundTripMs } = heard;
-    const heardMs = terms[term]!.aheadMs;
-    const unheard = terms.slice(term + 1, i).map(({ aheadMs }) => aheadMs);
-    const maxAheadMs = Math.max(heardMs + roundTripMs, ...unheard) + ROUNDING_MS;
-    if (aheadMs >= heardMs - roundTripMs - ROUNDING_MS && aheadMs <= maxAheadMs) continue;
-    const jump = `${aheadMs > heardMs ? "ahead" : "back"} by ` +
-      `${Math.ceil(Math.abs(aheadMs - heardMs))} ms`;
-    const witness = `the group's time jumped ${jump} when coordinator ${leader} took over, which ` +
-      `had heard it within ${Math.ceil(roundTripMs)} ms`;
+    const syncedAheadMs = terms[term]!.aheadMs;
+    const interveningAheadMs = terms.slice(term + 1, i).map(({ aheadMs }) => aheadMs);
+    const maxAheadMs = Math.max(syncedAheadMs + roundTripMs, ...interveningAheadMs) +
+      ROUNDING_ERROR_MS;
+    if (aheadMs >= syncedAheadMs - roundTripMs - ROUNDING_ERROR_MS && aheadMs <= maxAheadMs) {
+      continue;
+    }
+    const jump = `${aheadMs > syncedAheadMs ? "ahead" : "back"} by ` +
+      `${Math.ceil(Math.abs(aheadMs - syncedAheadMs))} ms`;
+    const witness =
+      `the group's time jumped ${jump} when coordinator ${leader} took over, although its clock ` +
+      `was synchronized to within ${Math.ceil(roundTripMs)} ms`;
     return violationAtTime("time", witness, storedAt);
   }
   return null;

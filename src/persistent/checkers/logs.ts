@@ -1,8 +1,9 @@
 /**
  * Checks the participants' logs. A log must contain the store's messages unchanged, once, and in
- * the order of the store's timelines, with accurate remarks about what the store has lost.
+ * the order of the store's timelines, with accurate markers for the messages that the store has
+ * lost.
  *
- * A log needs a `restored` remark:
+ * A log needs a `restored` marker:
  *
  * - for each of its messages that a restore has lost, before it continues in another timeline;
  * - for each restore that the store has recorded, before the first message stored after that.
@@ -10,7 +11,7 @@
  * Both are also due at the end of the run, if the member is online. A participant can't detect a
  * restore that was never recorded and that lost nothing in its log. A message that a restore has
  * lost and that the log has marked as lost may appear again: its sender may resend it, or a later
- * backup may bring it back. A `replaced` remark is accepted instead only if the store has lost
+ * backup may bring it back. A `replaced` marker is accepted instead only if the store has lost
  * everything, including its name.
  */
 
@@ -39,13 +40,13 @@ class LogChecker {
   readonly #timelines: Timelines;
   /** The log's messages in its current timeline. */
   readonly #messages: StoredEvent[] = [];
-  /** Every message that the log ever had, and whether a remark has since marked it as lost. */
-  readonly #isMarked = new Map<StoredEvent, boolean>();
+  /** Every message that the log ever had, and whether it has since been marked as lost. */
+  readonly #isMarkedLost = new Map<StoredEvent, boolean>();
   #store: string | null = null;
-  /** When the log first named a store, and when it last got a `restored` remark. */
+  /** When the log first named a store, and when it last got a `restored` marker. */
   #firstStoreIndex = Infinity;
-  #remarkedIndex = -1;
-  /** Whether the log has had such a remark since it last named a store. */
+  #restoreMarkerIndex = -1;
+  /** Whether the log has had a `restored` marker since it last named a store. */
   #mayRenameStore = false;
 
   constructor(timelines: Timelines) {
@@ -65,22 +66,24 @@ class LogChecker {
           seq,
         };
     }
-    const isMarked = this.#isMarked.get(message);
-    if (isMarked === false) return { property: "once", problem: `has message ${seq} twice`, seq };
+    const isMarkedLost = this.#isMarkedLost.get(message);
+    if (isMarkedLost === false) {
+      return { property: "once", problem: `has message ${seq} twice`, seq };
+    }
     const error =
       this.#switchTimeline((earlier) => timelines.precedes(earlier, message), seq, index) ??
-        this.#checkRestoreRemark(timelines.knownBefore(message), seq);
+        this.#checkRestoreMarker(timelines.knownBefore(message), seq);
     this.#messages.push(message);
-    this.#isMarked.set(message, false);
+    this.#isMarkedLost.set(message, false);
     return error;
   }
 
   /**
-   * Checks the next remark.
+   * Checks the next marker.
    *
    * @param deleted The numbers of the messages that have been deleted so far.
    */
-  remark({ remark }: RemarkedEvent, index: number, deleted: ReadonlySet<number>): LogError | null {
+  checkMarker({ remark }: RemarkedEvent, index: number, deleted: ReadonlySet<number>): LogError | null {
     const seq = this.#messages.at(-1)?.seq ?? 0;
     switch (remark.type) {
       case "store": {
@@ -90,25 +93,31 @@ class LogChecker {
         this.#firstStoreIndex = Math.min(this.#firstStoreIndex, index);
         this.#mayRenameStore = false;
         if (!isRenamed || isExplained) return null;
-        return { property: "loss", problem: "names another store, but no restore", seq };
+        return {
+          property: "loss",
+          problem: "names another store without recording a restore",
+          seq,
+        };
       }
       case "restored":
-        this.#remarkedIndex = index;
+        this.#restoreMarkerIndex = index;
         this.#mayRenameStore = true;
         for (const message of this.#messages) {
-          const isNamed = remark.after < message.seq && message.seq <= remark.upTo;
-          if (isNamed && this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
+          const isInRange = remark.after < message.seq && message.seq <= remark.upTo;
+          if (isInRange && this.#timelines.wasLost(message, index)) {
+            this.#isMarkedLost.set(message, true);
+          }
         }
         if (this.#timelines.firstRestoreIndex < index) return null;
         return { property: "loss", problem: "records a restore, but there was none", seq };
       case "replaced":
-        this.#remarkedIndex = index;
+        this.#restoreMarkerIndex = index;
         this.#mayRenameStore = true;
         for (const message of this.#messages) {
-          if (this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
+          if (this.#timelines.wasLost(message, index)) this.#isMarkedLost.set(message, true);
         }
         if (this.#timelines.wasEmptied(index)) return null;
-        return { property: "loss", problem: "takes its own store for another one", seq };
+        return { property: "loss", problem: "wrongly records that its store was replaced", seq };
       case "deleted":
         return this.#checkSkipped(remark.first, remark.last, index, deleted);
       case "deregistered":
@@ -125,7 +134,7 @@ class LogChecker {
       Infinity,
       index,
     ) ??
-      this.#checkRestoreRemark(this.#timelines.knownAtEnd, seq);
+      this.#checkRestoreMarker(this.#timelines.knownAtEnd, seq);
   }
 
   /**
@@ -134,7 +143,7 @@ class LogChecker {
    */
   #switchTimeline(
     isInTimeline: (message: StoredEvent) => boolean,
-    next: number,
+    nextSeq: number,
     index: number,
   ): LogError | null {
     for (
@@ -145,11 +154,11 @@ class LogChecker {
       const { seq } = last;
       if (!this.#timelines.wasLost(last, index)) {
         // At the end, this means that the number was stored twice, which `checkSequence` reports.
-        if (next === Infinity) return null;
-        const problem = `has message ${next} after message ${seq}`;
-        return { property: "order", problem, seq: next, otherSeq: seq };
+        if (nextSeq === Infinity) return null;
+        const problem = `has message ${nextSeq} after message ${seq}`;
+        return { property: "order", problem, seq: nextSeq, otherSeq: seq };
       }
-      if (this.#isMarked.get(last)) continue;
+      if (this.#isMarkedLost.get(last)) continue;
       return {
         property: "loss",
         problem: `doesn't record that a restore lost its message ${seq}`,
@@ -160,10 +169,14 @@ class LogChecker {
     return null;
   }
 
-  #checkRestoreRemark(known: KnownRestore | undefined, seq: number): LogError | null {
-    if (known === undefined || known.restoredIndex < this.#firstStoreIndex) return null;
-    if (known.restoredIndex < this.#remarkedIndex) return null;
-    return { property: "loss", problem: "doesn't record a restore that the store knows of", seq };
+  #checkRestoreMarker(restore: KnownRestore | undefined, seq: number): LogError | null {
+    if (restore === undefined || restore.restoredIndex < this.#firstStoreIndex) return null;
+    if (restore.restoredIndex < this.#restoreMarkerIndex) return null;
+    return {
+      property: "loss",
+      problem: "doesn't record a restore that the store has recorded",
+      seq,
+    };
   }
 
   #checkSkipped(
@@ -177,7 +190,7 @@ class LogChecker {
         message.seq === seq && !this.#timelines.wasLost(message, index)
       );
       if (deleted.has(seq) && !isLogged) continue;
-      const reason = isLogged ? "has it" : "it wasn't";
+      const reason = isLogged ? "also contains it" : "it wasn't deleted";
       return { property: "loss", problem: `skips message ${seq} as deleted, but ${reason}`, seq };
     }
     return null;
@@ -187,11 +200,11 @@ class LogChecker {
 /** Checks all logs. Returns at most one violation per property. */
 export function checkLogs(history: PersistentHistory, timelines: Timelines): PersistentViolation[] {
   const { events, members, isSettled } = history;
-  const found = new Map<PersistentProperty, PersistentViolation>();
+  const violations = new Map<PersistentProperty, PersistentViolation>();
   const logs = members.map(() => new LogChecker(timelines));
   const deleted = new Set<number>();
   /** The members whose latest request brought their first process online. */
-  const online = new Set<MemberNumber>();
+  const onlineMembers = new Set<MemberNumber>();
   const report = (member: MemberNumber, index: number, error: LogError | null) => {
     if (error === null) return;
     const message = error.message ?? timelines.find(index, error.seq);
@@ -199,7 +212,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     const witness = `the log of ${members[member]} ${error.problem}`;
     const violation = violationAt(error.property, witness, key, member);
     const { otherSeq } = error;
-    found.getOrInsert(
+    violations.getOrInsert(
       error.property,
       otherSeq === undefined ? violation : { ...violation, otherSeq },
     );
@@ -210,24 +223,24 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
       case "logged":
         report(event.member, index, logs[event.member]!.append(event, index));
         break;
-      case "remarked":
-        report(event.member, index, logs[event.member]!.remark(event, index, deleted));
+      case "marker":
+        report(event.member, index, logs[event.member]!.checkMarker(event, index, deleted));
         break;
       case "deleted":
         for (let seq = event.first; seq <= event.last; seq++) deleted.add(seq);
         break;
       case "register":
       case "reconnect":
-        if (event.log === undefined) online.add(event.member);
-        else online.delete(event.member);
+        if (event.log === undefined) onlineMembers.add(event.member);
+        else onlineMembers.delete(event.member);
         break;
       case "disconnect":
       case "deregister":
-        online.delete(event.member);
+        onlineMembers.delete(event.member);
     }
   }
-  for (const member of isSettled ? online : []) {
+  for (const member of isSettled ? onlineMembers : []) {
     report(member, events.length, logs[member]!.end(events.length));
   }
-  return [...found.values()];
+  return [...violations.values()];
 }

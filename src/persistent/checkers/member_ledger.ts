@@ -56,7 +56,7 @@ export class MemberLedger {
   readonly waived = new Set<StoredEvent>();
   /** The messages stored while it wasn't a member. Only tracked if the run has restores. */
   readonly storedWhileAbsent = new Set<StoredEvent>();
-  /** According to the latest change, even if a restore has undone that change. */
+  /** Membership according to the latest change, even if a restore has undone that change. */
   isMember = false;
   lastRequest: LastRequest | null = null;
   /** For each log: its last message, or the number of the last message that it doesn't need. */
@@ -64,7 +64,7 @@ export class MemberLedger {
   /** For each log: whether it records a membership. A new log has no entry. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
-  /** `#claims` as of each process's latest request. A retried request still carries that claim. */
+  /** `#claims` as of each process's latest request. A retry still carries the old claim. */
   readonly #claimsAtRequest = new Map<MemberNumber, boolean | undefined>();
 
   /** The first message that the member was owed and never got. */
@@ -97,7 +97,7 @@ export class MemberLedger {
     this.isMember = event !== "deregister";
   }
 
-  /** Makes it a member again, in a case where the store can't know since when. */
+  /** Restores the membership, in cases where the store can't know when it started. */
   revive(): void {
     this.isMember = true;
     for (const message of this.storedWhileAbsent) this.waived.add(message);
@@ -105,7 +105,7 @@ export class MemberLedger {
   }
 
   /**
-   * Records a new remark in one of the member's logs.
+   * Records a new marker in one of the member's logs.
    *
    * @param deleted The messages that have been deleted so far.
    */

@@ -24,16 +24,16 @@ export type Entitlement = "must" | "may" | "never";
 /** The state of the td rule for one member. */
 export class Membership {
   readonly #tdMs: number;
-  readonly #silenceMs: number;
-  readonly #giveUpMs: number;
-  readonly #stored: ReadonlyMap<number, StoredEvent>;
+  readonly #heartbeatTimeoutMs: number;
+  readonly #offlineTimeoutMs: number;
+  readonly #messages: ReadonlyMap<number, StoredEvent>;
   readonly #ledger: MemberLedger;
   /** The member gets messages above this number; null if it never registered. */
-  #from: number | null = null;
+  #startSeq: number | null = null;
   /** Messages up to this number have been checked. */
   #checkedUpTo = 0;
   /** The last message of the membership, once that has ended. */
-  #until = Infinity;
+  #endSeq = Infinity;
   /** The messages that the rule has downgraded from "must". */
   #entitlements = new Map<number, Entitlement>();
   #session = "";
@@ -41,16 +41,16 @@ export class Membership {
   log: MemberNumber;
   isOnline = false;
   /** Whether the connection has failed since the last heartbeat. */
-  #isLost = false;
+  #isConnectionLost = false;
   /**
    * Whether a coordinator crash has made it uncertain what the coordinator remembers of the member.
    */
   #isUncertain = false;
   /** The bounds on the time since which the member may count as offline. */
-  #earliest = 0;
-  #latest = 0;
+  #earliestOfflineAt = 0;
+  #latestOfflineAt = 0;
   /** The last heartbeat that survives a coordinator crash. */
-  #saved = 0;
+  #savedHeartbeatAt = 0;
 
   constructor(
     { tdMs, silenceMs, giveUpMs = tdMs }: PersistentHistory,
@@ -61,18 +61,18 @@ export class Membership {
     this.#ledger = ledger;
     this.log = member;
     this.#tdMs = tdMs;
-    this.#silenceMs = silenceMs;
-    this.#giveUpMs = giveUpMs;
-    this.#stored = stored;
+    this.#heartbeatTimeoutMs = silenceMs;
+    this.#offlineTimeoutMs = giveUpMs;
+    this.#messages = stored;
   }
 
   /** Whether the store lists the member. */
   get isMember(): boolean {
-    return this.#from !== null && this.#until === Infinity;
+    return this.#startSeq !== null && this.#endSeq === Infinity;
   }
 
   entitlement(seq: number): Entitlement {
-    if (this.#from === null || seq <= this.#from || seq > this.#until) return "never";
+    if (this.#startSeq === null || seq <= this.#startSeq || seq > this.#endSeq) return "never";
     return this.#entitlements.get(seq) ?? "must";
   }
 
@@ -83,13 +83,12 @@ export class Membership {
   expectUpTo(seq: number): void {
     while (this.#checkedUpTo < seq) {
       const next = ++this.#checkedUpTo;
-      const message = this.#stored.get(next);
+      const message = this.#messages.get(next);
       if (message === undefined || this.#ledger.logged.has(message)) continue;
       if (this.entitlement(next) === "must") this.#ledger.overdue.push(message);
     }
   }
 
-  /** Returns whether `session` is the member's current session. */
   isCurrentSession(session: string): boolean {
     return this.isOnline && session === this.#session;
   }
@@ -98,8 +97,8 @@ export class Membership {
   observe(event: PersistentEvent): void {
     switch (event.event) {
       case "register":
-        this.#from = event.lastSeq;
-        this.#until = Infinity;
+        this.#startSeq = event.lastSeq;
+        this.#endSeq = Infinity;
         this.#entitlements = new Map();
         return this.#startSession(event);
       case "reconnect":
@@ -107,30 +106,30 @@ export class Membership {
         return this.#startSession(event);
       case "disconnect":
         this.isOnline = false;
-        this.#earliest = this.#latest = event.at;
+        this.#earliestOfflineAt = this.#latestOfflineAt = event.at;
         return;
-      case "givenUp":
+      case "markedOffline":
         this.isOnline = false;
         return;
       case "readmitted":
-        this.#from = event.after;
-        this.#until = Infinity;
+        this.#startSeq = event.after;
+        this.#endSeq = Infinity;
         this.#entitlements = new Map();
-        this.#earliest = this.#latest = event.since;
+        this.#earliestOfflineAt = this.#latestOfflineAt = event.since;
         return;
       case "removed":
       case "deregister":
         this.isOnline = false;
-        this.#until = event.lastSeq;
+        this.#endSeq = event.lastSeq;
         return;
       case "alive":
         if (!this.isCurrentSession(event.session)) return;
-        this.#isLost = this.#isUncertain = false;
-        this.#earliest = this.#latest = event.at;
-        if (!event.isUnsaved) this.#saved = event.at;
+        this.#isConnectionLost = this.#isUncertain = false;
+        this.#earliestOfflineAt = this.#latestOfflineAt = event.at;
+        if (!event.isUnsaved) this.#savedHeartbeatAt = event.at;
         return;
       case "lost":
-        if (event.session === this.#session) this.#isLost = true;
+        if (event.session === this.#session) this.#isConnectionLost = true;
         return;
       case "restart":
         if (this.isOnline) this.#restart(event.at, event.sleptMs ?? null);
@@ -140,23 +139,26 @@ export class Membership {
 
   /** Returns whether the coordinator certainly considers the member alive. */
   #isSurelyAlive(at: number): boolean {
-    const isHeard = at - this.#latest <= this.#silenceMs;
-    return this.isOnline && !this.#isLost && !this.#isUncertain && isHeard;
+    const hasRecentHeartbeat = at - this.#latestOfflineAt <= this.#heartbeatTimeoutMs;
+    return this.isOnline && !this.#isConnectionLost && !this.#isUncertain && hasRecentHeartbeat;
   }
 
   #restart(at: number, sleptMs: number | null): void {
-    if (sleptMs !== null && sleptMs > this.#silenceMs / 2 && this.#isSurelyAlive(at - sleptMs)) {
+    if (
+      sleptMs !== null && sleptMs > this.#heartbeatTimeoutMs / 2 &&
+      this.#isSurelyAlive(at - sleptMs)
+    ) {
       // The coordinator notices that it was asleep, and doesn't count that time as silence.
-      this.#earliest = this.#latest = at;
+      this.#earliestOfflineAt = this.#latestOfflineAt = at;
       return;
     }
     this.#isUncertain = true;
     // A crash may have made the coordinator forget that the connection had failed.
-    if (sleptMs === null) this.#isLost = false;
+    if (sleptMs === null) this.#isConnectionLost = false;
     // The coordinator considered the member online, and may not have noticed its death yet. A clock
     // that was set back also shortens the apparent time since the last heartbeat.
-    this.#latest = at;
-    this.#earliest = Math.min(this.#earliest, this.#saved, at);
+    this.#latestOfflineAt = at;
+    this.#earliestOfflineAt = Math.min(this.#earliestOfflineAt, this.#savedHeartbeatAt, at);
   }
 
   /** Returns whether a process replaces a live one without asking to take over. */
@@ -166,9 +168,10 @@ export class Membership {
     return !takeOver && log !== this.log && this.#isSurelyAlive(at);
   }
 
-  /** Returns whether the coordinator gives up on the member too soon after a heartbeat. */
+  /** Returns whether the member is marked offline too soon after a heartbeat. */
   isGivenUpEarly(event: PersistentEvent): boolean {
-    return event.event === "givenUp" && this.isOnline && event.at - this.#earliest < this.#giveUpMs;
+    return event.event === "markedOffline" && this.isOnline &&
+      event.at - this.#earliestOfflineAt < this.#offlineTimeoutMs;
   }
 
   /** Returns whether the coordinator ends a session that is still current. */
@@ -186,21 +189,22 @@ export class Membership {
   #startSession({ request, at, member, log = member }: MembershipChange): void {
     this.log = log;
     this.isOnline = true;
-    this.#isLost = this.#isUncertain = false;
+    this.#isConnectionLost = this.#isUncertain = false;
     this.#session = request;
-    this.#earliest = this.#latest = this.#saved = at;
+    this.#earliestOfflineAt = this.#latestOfflineAt = this.#savedHeartbeatAt = at;
   }
 
   /** Applies the td rule to a member that reconnects. */
   #applyTdRule({ at, lastSeq }: MembershipChange): void {
     if (this.#isSurelyAlive(at)) return;
-    const isMaybeAlive = this.isOnline && !this.#isLost && at - this.#latest <= this.#silenceMs;
-    const longest = at - this.#earliest;
-    const shortest = isMaybeAlive ? 0 : at - this.#latest;
-    if (longest <= this.#tdMs) return;
-    const entitlement = shortest > this.#tdMs ? "never" : "may";
-    for (let seq = this.#from! + 1; seq <= lastSeq; seq++) {
-      const message = this.#stored.get(seq)!;
+    const isMaybeAlive = this.isOnline && !this.#isConnectionLost &&
+      at - this.#latestOfflineAt <= this.#heartbeatTimeoutMs;
+    const maxOfflineMs = at - this.#earliestOfflineAt;
+    const minOfflineMs = isMaybeAlive ? 0 : at - this.#latestOfflineAt;
+    if (maxOfflineMs <= this.#tdMs) return;
+    const entitlement = minOfflineMs > this.#tdMs ? "never" : "may";
+    for (let seq = this.#startSeq! + 1; seq <= lastSeq; seq++) {
+      const message = this.#messages.get(seq)!;
       const isOld = message.at < at - this.#tdMs;
       if (isOld && !this.#ledger.logged.has(message) && this.#entitlements.get(seq) !== "never") {
         this.#entitlements.set(seq, entitlement);

@@ -19,27 +19,36 @@ interface SentRequest {
 export function checkRequestOrder(
   { events, members }: PersistentHistory,
 ): PersistentViolation | null {
-  const sent = new Map<string, SentRequest>();
+  const sentRequests = new Map<string, SentRequest>();
   /** For each log: the position of the latest request that was granted or refused. */
-  const decided = members.map(() => -1);
+  const lastDecidedPositions = members.map(() => -1);
   for (const event of events) {
     if (!("request" in event) || event.event === "acknowledged") continue;
-    if (event.event === "asked") {
-      sent.set(event.request, { log: event.member, position: sent.size, isRefused: false });
+    if (event.event === "requested") {
+      sentRequests.set(event.request, {
+        log: event.member,
+        position: sentRequests.size,
+        isRefused: false,
+      });
       continue;
     }
-    const request = sent.get(event.request);
+    const request = sentRequests.get(event.request);
     if (request === undefined) continue; // Not from a participant.
     const { log, position } = request;
     if (event.event === "refused") request.isRefused = true;
-    else if (request.isRefused || position < decided[log]!) {
-      const [what, seq] = event.event === "stored"
+    else if (request.isRefused || position < lastDecidedPositions[log]!) {
+      const [subject, seq] = event.event === "stored"
         ? [`message ${event.seq}`, event.seq]
         : [`a ${event.event}`, event.lastSeq];
-      const when = request.isRefused ? "it had been refused" : "a later request";
-      return violationAt("fifo", `${what} of ${members[log]} took effect after ${when}`, seq, log);
+      const precedingEvent = request.isRefused ? "it had been refused" : "a later request";
+      return violationAt(
+        "fifo",
+        `${subject} of ${members[log]} took effect after ${precedingEvent}`,
+        seq,
+        log,
+      );
     }
-    decided[log] = Math.max(decided[log]!, position);
+    lastDecidedPositions[log] = Math.max(lastDecidedPositions[log]!, position);
   }
   return null;
 }

@@ -43,12 +43,12 @@ class TdChecker {
   readonly #violations = new Map<PersistentProperty, PersistentViolation>();
   #timeline!: Timeline;
   /** The restores that are recorded in the current timeline, oldest first. */
-  #known: KnownRestore[] = [];
+  #recordedRestores: KnownRestore[] = [];
   /** The members that the current timeline didn't inherit, and that haven't reconnected since. */
-  #forgotten = new Set<MemberNumber>();
+  #forgottenMembers = new Set<MemberNumber>();
 
   /** The lowest clock reading at any start of a coordinator. */
-  #earliestStart: Millis = Infinity;
+  #earliestStartAt: Millis = Infinity;
 
   constructor(history: PersistentHistory, timelines: Timelines) {
     this.#history = history;
@@ -57,7 +57,7 @@ class TdChecker {
     this.#enterTimeline(timelines.at(0));
   }
 
-  get #current(): readonly Membership[] {
+  get #currentMemberships(): readonly Membership[] {
     return this.#memberships.get(this.#timeline)!;
   }
 
@@ -70,16 +70,16 @@ class TdChecker {
       case "renamed":
         return this.#onRestoreRecorded(event);
       case "restart":
-        this.#earliestStart = Math.min(this.#earliestStart, event.at);
-        for (const membership of this.#current) membership.observe(event);
+        this.#earliestStartAt = Math.min(this.#earliestStartAt, event.at);
+        for (const membership of this.#currentMemberships) membership.observe(event);
         return;
       case "deleted":
         for (const [seq, message] of this.#timeline.messages) {
           if (event.first <= seq && seq <= event.last) this.#deleted.add(message);
         }
         return;
-      case "taken":
-        return this.#onTaken(
+      case "accepted":
+        return this.#onAccepted(
           event.member,
           event.seq,
           this.#timelines.find(index, event.seq, event.at),
@@ -89,10 +89,10 @@ class TdChecker {
         // `logs.ts` reports a message that differs from the stored one.
         return this.#onLogged(event.member, message ?? this.#timeline.messages.get(event.seq));
       }
-      case "remarked":
-        return this.#ledgers[this.#ownerOf(event.member)]!.recordRemark(event, this.#deleted);
-      case "asked":
-        return this.#ledgers[this.#ownerOf(event.member)]!.recordRequest(event.member);
+      case "marker":
+        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRemark(event, this.#deleted);
+      case "requested":
+        return this.#ledgers[this.#ownerOfLog(event.member)]!.recordRequest(event.member);
       case "refused":
       case "acknowledged":
         return; // These don't change what a member is owed.
@@ -103,7 +103,7 @@ class TdChecker {
 
   finish(): PersistentViolation[] {
     for (const [member, ledger] of this.#ledgers.entries()) {
-      const membership = this.#current[member]!;
+      const membership = this.#currentMemberships[member]!;
       if (this.#history.isSettled && membership.isOnline && ledger.isMember) {
         membership.expectUpTo(this.#timeline.messages.size);
       }
@@ -115,7 +115,7 @@ class TdChecker {
     return [...this.#violations.values()];
   }
 
-  #ownerOf(log: MemberNumber): MemberNumber {
+  #ownerOfLog(log: MemberNumber): MemberNumber {
     return this.#history.owners?.[log] ?? log;
   }
 
@@ -128,12 +128,12 @@ class TdChecker {
     const witness = describe(this.#history.members[member]!);
     this.#violations.getOrInsert(
       property,
-      violationAt(property, witness, this.#keyOf(message), member),
+      violationAt(property, witness, this.#messageKey(message), member),
     );
   }
 
-  /** A number refers to that message in the current timeline. */
-  #keyOf(message: StoredEvent | number): string {
+  /** Returns a message's key. A number refers to that message in the current timeline. */
+  #messageKey(message: StoredEvent | number): string {
     const stored = typeof message === "number" ? this.#timeline.messages.get(message) : message;
     return stored === undefined ? String(message) : this.#timelines.keyOf(stored);
   }
@@ -148,15 +148,15 @@ class TdChecker {
       : [...this.#memberships.keys()].findLast(({ messages }) =>
         messages.get(message.seq) === message
       );
-    return this.#memberships.get(timeline ?? this.#timeline)![this.#ownerOf(log)]!;
+    return this.#memberships.get(timeline ?? this.#timeline)![this.#ownerOfLog(log)]!;
   }
 
-  #onTaken(log: MemberNumber, seq: number, message: StoredEvent | undefined): void {
+  #onAccepted(log: MemberNumber, seq: number, message: StoredEvent | undefined): void {
     const membership = this.#membershipFor(log, message);
     // A replaced process may still be reading messages that were sent to it earlier.
     if (membership.log !== log) return;
     const wasAbsent = message !== undefined &&
-      this.#ledgers[this.#ownerOf(log)]!.storedWhileAbsent.has(message);
+      this.#ledgers[this.#ownerOfLog(log)]!.storedWhileAbsent.has(message);
     if (membership.entitlement(seq) !== "never" && !wasAbsent) return;
     this.#report(
       "forbidden",
@@ -168,7 +168,7 @@ class TdChecker {
 
   #onLogged(log: MemberNumber, message: StoredEvent | undefined): void {
     if (message === undefined) return;
-    const ledger = this.#ledgers[this.#ownerOf(log)]!;
+    const ledger = this.#ledgers[this.#ownerOfLog(log)]!;
     ledger.logged.add(message);
     ledger.ends.set(log, message);
     const membership = this.#membershipFor(log, message);
@@ -178,7 +178,7 @@ class TdChecker {
   // --- members
 
   #observeMember(event: PersistentEvent, member: MemberNumber, index: number): void {
-    const membership = this.#current[member]!;
+    const membership = this.#currentMemberships[member]!;
     const ledger = this.#ledgers[member]!;
     const problem = describeSessionViolation(event, membership, this.#history.members[member]!);
     if (problem !== null) this.#report("place", member, latestSeq(event), () => problem);
@@ -205,7 +205,7 @@ class TdChecker {
         return ledger.recordChange(event, {
           index,
           log: membership.log,
-          known: this.#known.at(-1),
+          known: this.#recordedRestores.at(-1),
         });
     }
   }
@@ -218,8 +218,8 @@ class TdChecker {
   #leaveTimeline(index: number): void {
     for (const [seq, message] of this.#timeline.messages) {
       if (this.#timelines.indexOf(message) > index) continue;
-      for (const [member, membership] of this.#current.entries()) {
-        const isStillOwed = this.#forgotten.has(member) && this.#ledgers[member]!.isMember;
+      for (const [member, membership] of this.#currentMemberships.entries()) {
+        const isStillOwed = this.#forgottenMembers.has(member) && this.#ledgers[member]!.isMember;
         if (membership.entitlement(seq) !== "must" && !isStillOwed) {
           this.#ledgers[member]!.waived.add(message);
         }
@@ -243,7 +243,7 @@ class TdChecker {
     }
     // The backup may also include later starts, at which a clock was set back.
     for (const membership of memberships) {
-      membership.observe({ event: "restart", at: this.#earliestStart });
+      membership.observe({ event: "restart", at: this.#earliestStartAt });
     }
     for (const [member, ledger] of this.#ledgers.entries()) {
       if (ledger.isMember && memberships[member]!.isMember) {
@@ -252,8 +252,8 @@ class TdChecker {
     }
     this.#timeline = timeline;
     this.#memberships.set(timeline, memberships);
-    this.#known = this.#timelines.knownIn(timeline);
-    this.#forgotten = new Set(
+    this.#recordedRestores = this.#timelines.knownIn(timeline);
+    this.#forgottenMembers = new Set(
       memberships.keys().filter((member) => !memberships[member]!.isMember),
     );
   }
@@ -274,8 +274,8 @@ class TdChecker {
   }
 
   #onRestoreRecorded(event: PersistentEvent): void {
-    const known = this.#timelines.recordedBy(event);
-    if (known !== undefined) this.#known.push(known);
+    const restore = this.#timelines.recordedBy(event);
+    if (restore !== undefined) this.#recordedRestores.push(restore);
     else if (event.event === "renamed") {
       const witness = "the store was renamed, but there was no restore";
       const place = { message: null, processes: [], at: null };
@@ -291,7 +291,7 @@ class TdChecker {
     const ledger = this.#ledgers[member]!;
     if (!ledger.isKnownTo(log)) return undefined;
     const first = this.#timeline.restores.find((index) => index > ledger.lastRequest!.index);
-    return this.#known.find(({ restoredIndex }) => restoredIndex === first);
+    return this.#recordedRestores.find(({ restoredIndex }) => restoredIndex === first);
   }
 
   /** Checks a readmission or removal that the coordinator made because of a participant's log. */
@@ -299,19 +299,19 @@ class TdChecker {
     const { member, log, lastSeq } = event;
     const ledger = this.#ledgers[member]!;
     const isReadmitted = event.event === "readmitted";
-    if (this.#known.length === 0 || !ledger.mayHaveClaimed(log, isReadmitted)) {
+    if (this.#recordedRestores.length === 0 || !ledger.mayHaveClaimed(log, isReadmitted)) {
       this.#report("loss", member, lastSeq, (name) => `${name} was ${event.event} without cause`);
     }
     if (!isReadmitted) return void (ledger.isMember = false);
-    const kept = new Set(this.#retainedFor(member, log, index));
+    const retained = new Set(this.#retainedMessages(member, log, index));
     for (const message of this.#storedBefore(index)) {
-      if (!kept.has(message)) ledger.waived.add(message);
+      if (!retained.has(message)) ledger.waived.add(message);
     }
     const { lastRequest } = ledger;
-    const earlier = this.#known.findLast(({ knownIndex }) =>
+    const earlierRestore = this.#recordedRestores.findLast(({ knownIndex }) =>
       knownIndex < (lastRequest?.index ?? 0)
     );
-    if (earlier !== undefined && earlier !== lastRequest!.known) ledger.revive();
+    if (earlierRestore !== undefined && earlierRestore !== lastRequest!.known) ledger.revive();
   }
 
   /**
@@ -323,17 +323,20 @@ class TdChecker {
     if (!ledger.isMember && event === "reconnect" && !this.#findDetectableRestore(member, log)) {
       ledger.revive();
     }
-    if (!this.#forgotten.delete(member)) return;
-    const owed = this.#retainedFor(member, log, index).find((message) =>
+    if (!this.#forgottenMembers.delete(member)) return;
+    const owedMessage = this.#retainedMessages(member, log, index).find((message) =>
       message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
       !ledger.logged.has(message)
     );
-    if (owed === undefined || this.#current[member]!.entitlement(owed.seq) !== "never") return;
+    if (
+      owedMessage === undefined ||
+      this.#currentMemberships[member]!.entitlement(owedMessage.seq) !== "never"
+    ) return;
     this.#report(
       "promised",
       member,
-      owed.seq,
-      (name) => `${name} was forgotten in a restore, and never got message ${owed.seq}`,
+      owedMessage.seq,
+      (name) => `${name} was forgotten in a restore, and never got message ${owedMessage.seq}`,
     );
   }
 
@@ -341,22 +344,25 @@ class TdChecker {
    * Returns the messages that the store must have kept for a member that it has forgotten. The
    * caller applies td.
    */
-  #retainedFor(member: MemberNumber, log: MemberNumber, index: number): StoredEvent[] {
+  #retainedMessages(member: MemberNumber, log: MemberNumber, index: number): StoredEvent[] {
     const { isMember, ends } = this.#ledgers[member]!;
-    const known = isMember ? this.#findDetectableRestore(member, log) : undefined;
-    if (known === undefined) return [];
-    const backup = this.#timelines.at(known.restoredIndex).inherited.filter((event) =>
+    const restore = isMember ? this.#findDetectableRestore(member, log) : undefined;
+    if (restore === undefined) return [];
+    const backup = this.#timelines.at(restore.restoredIndex).inherited.filter((event) =>
       event.event === "stored"
     );
-    const end = ends.get(log)!;
-    if (typeof end === "number" ? end < backup.length : backup.slice(0, -1).includes(end)) {
+    const logEnd = ends.get(log)!;
+    if (
+      typeof logEnd === "number" ? logEnd < backup.length : backup.slice(0, -1).includes(logEnd)
+    ) {
       return [];
     }
     const { tdMs, giveUpMs = tdMs } = this.#history;
-    const kept = this.#storedBefore(index)
-      .filter((message) => this.#timelines.indexOf(message) > known.knownIndex);
-    const isTooLate = kept.length > 0 && kept.at(-1)!.at - this.#recordedAt(known) > giveUpMs;
-    return isTooLate ? [] : kept;
+    const retained = this.#storedBefore(index)
+      .filter((message) => this.#timelines.indexOf(message) > restore.knownIndex);
+    const isTooLate = retained.length > 0 &&
+      retained.at(-1)!.at - this.#recordedAt(restore) > giveUpMs;
+    return isTooLate ? [] : retained;
   }
 
   #storedBefore(index: number): StoredEvent[] {
@@ -374,8 +380,8 @@ class TdChecker {
 }
 
 /**
- * Describes how a replaced process acts for a member, or the current one is prevented from acting.
- * Returns null if neither is the case.
+ * Describes a violation in which a replaced process acts for a member, or the current process is
+ * prevented from acting. Returns null if there is no such violation.
  */
 function describeSessionViolation(
   event: PersistentEvent,
@@ -383,17 +389,17 @@ function describeSessionViolation(
   name: string,
 ): string | null {
   if (membership.isFromReplaced(event)) {
-    const what = event.event === "stored" ? `message ${event.seq}` : `its ${event.event}`;
-    return `a process of ${name} that had been replaced was granted ${what}`;
+    const subject = event.event === "stored" ? `message ${event.seq}` : `its ${event.event}`;
+    return `a process of ${name} that had been replaced was granted ${subject}`;
   }
   if (membership.isGivenUpEarly(event)) {
-    return `the coordinator gave up on ${name} despite a recent heartbeat`;
+    return `the coordinator marked ${name} offline despite a recent heartbeat`;
   }
   if (membership.isDismissedWrongly(event)) {
-    return `${name} was told that its session had ended, but it hadn't`;
+    return `${name} was wrongly notified that its session had ended`;
   }
   if (!membership.isUnaskedTakeover(event)) return null;
-  return `another process took the place of ${name}, which was alive`;
+  return `another process replaced ${name}, which was still alive`;
 }
 
 /** Returns the number of the latest message at the time of a request. */

@@ -4,7 +4,7 @@ import type { ViolationLocation } from "../../history/violation_location.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 
 /**
- * The checked properties.
+ * The checked properties. The names are part of the `--json` output.
  *
  * - `durable`: an acknowledged message stays stored, unless the store is restored or messages are
  *   deleted.
@@ -16,11 +16,11 @@ import type { MemberNumber } from "../history/persistent_history.ts";
  * - `fifo`: a participant's requests take effect in the order sent or not at all, and a refused
  *   request never does.
  * - `loss`: logs record the losses from restores and deletions, and no loss that didn't happen.
- * - `place`: only a member's latest process acts for it.
- * - `pace`: no wait is longer than the run's network, disks and faults explain.
+ * - `place` (session exclusivity): only a member's latest process acts for it.
+ * - `pace` (latency bounds): no wait is longer than the run's network, disks and faults explain.
  * - `promised`: members get every message that the td rule promises.
  * - `leader`: a coordinator doesn't reply to requests that arrive after another has taken over.
- * - `time`: a new leader continues the group time that it last heard.
+ * - `time`: a new leader continues from the group time that it last synchronized with.
  */
 export const PERSISTENT_PROPERTIES = [
   "durable",
@@ -40,7 +40,7 @@ export type PersistentProperty = (typeof PERSISTENT_PROPERTIES)[number];
 
 export interface PersistentViolation {
   readonly property: PersistentProperty;
-  /** One sentence without a full stop. */
+  /** A description of the violation: one sentence without a full stop. */
   readonly witness: string;
   /** Where a report should highlight the violation. */
   readonly place: ViolationLocation;

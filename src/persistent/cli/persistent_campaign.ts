@@ -31,7 +31,7 @@ import {
   type SimulatePersistentOptions,
 } from "./persistent_knobs.ts";
 
-/** The report doesn't show a shorter wait as a delay. */
+/** The report doesn't show waits shorter than this as delays. */
 const NORMAL_DELAY_MIN_MS = 100;
 /** An exponential delay rarely exceeds this multiple of its mean. */
 const TAIL_FACTOR = 5;
@@ -86,55 +86,55 @@ export function planPersistentCampaign(
     ],
     source: { module: import.meta.url, data: options },
     run(seed) {
-      const base = baseRun(
+      const baseOptions = baseRun(
         seed,
         isSwarm,
-        hasServers(options, bug) ?? (isSwarm && isDrawnReplicated(seed)),
+        usesServers(options, bug) ?? (isSwarm && isDrawnReplicated(seed)),
       );
-      const overrides = PERSISTENT_KNOBS.apply(base, options);
+      const overrides = PERSISTENT_KNOBS.apply(baseOptions, options);
       const run = bug === null ? overrides : { ...overrides, makers: bug.makers };
       if (isSwarm || options["--fault-period"] !== undefined) return run;
       return { ...run, faultPeriodMs: defaultFaultPeriodMs(run) };
     },
     simulate: (run) => new PersistentSimulation(run),
     check: (_, result) => ({ violations: findPersistentViolations(result), notDemanded: [] }),
-    writeArtifacts: (kept, terminal) => reportCampaign(kept, PERSISTENT_REPORTER, terminal),
+    writeArtifacts: (keptRuns, terminal) => reportCampaign(keptRuns, PERSISTENT_REPORTER, terminal),
     costs: PERSISTENT_COSTS,
     zeroCounts: noPersistentFaultCounts(),
     rows: (faults) => [
       ["connections broken", faults.broken],
       ["  with neither side being told", faults.halfOpen],
-      ["cuts between coordinator and participant", faults.cuts],
+      ["partitions between coordinator and participant", faults.cuts],
       ["firewalls", faults.firewalls],
       ["  that rejected connections", faults.rejectingFirewalls],
       ["  that blocked one direction", faults.oneWayFirewalls],
-      ["changes of address", faults.addressChanges],
-      ["requests repeated", faults.repeated],
+      ["address changes", faults.addressChanges],
+      ["requests duplicated", faults.repeated],
       ["requests that arrived late", faults.lateRequests],
       ["restores of the store", faults.restores],
       ["  recorded at the next start", faults.recordedRestores],
       ["deletions of messages", faults.deletions],
-      ["crashes of the coordinator", faults.coordinatorCrashes],
+      ["coordinator crashes", faults.coordinatorCrashes],
       ["  with the clock changed meanwhile", faults.clockSteps],
-      ["sleeps of the coordinator", faults.coordinatorSleeps],
-      ["crashes of participants", faults.participantCrashes],
-      ["pauses of participants", faults.paused],
+      ["coordinator sleeps", faults.coordinatorSleeps],
+      ["participant crashes", faults.participantCrashes],
+      ["participant pauses", faults.paused],
       ["failed commits", faults.failedCommits],
-      ["failures of participants' disks", faults.diskFailures],
-      ["second processes with the same ID", faults.twins],
+      ["participant disk failures", faults.diskFailures],
+      ["duplicate processes with the same ID", faults.twins],
       ["reconnections after exactly td", faults.returnsAtTd],
-      ["changes of leader", faults.takeOvers],
-      ["  while the old one still acted", faults.deposed],
-      ["coordinators cut off", faults.isolations],
-      ["crashes of servers", faults.serverCrashes],
-      ["servers stopped or cut off", faults.serverCuts],
+      ["leader changes", faults.takeOvers],
+      ["  while the old leader was still active", faults.deposed],
+      ["coordinators isolated", faults.isolations],
+      ["server crashes", faults.serverCrashes],
+      ["servers paused or isolated", faults.serverCuts],
       ["power cuts of all servers", faults.powerCuts],
       ["elections among servers", faults.elections],
-      ["calls to servers that failed", faults.failedCalls],
+      ["failed calls to servers", faults.failedCalls],
       ["  appends that were stored later", faults.lateAppends],
-      ["appends refused because of one that then failed", faults.vainRefusals],
-      ["reads from a server that lagged", faults.staleReads],
-      ["pings that missed a live coordinator", faults.missedPings],
+      ["appends refused because of a competing append that failed", faults.vainRefusals],
+      ["reads from a lagging server", faults.staleReads],
+      ["failed pings to a live coordinator", faults.missedPings],
       ["purges and deletions of the stream", faults.purges],
       ["trims and damaged entries", faults.trims],
       ["losses of the bucket", faults.bucketLosses],
@@ -142,7 +142,7 @@ export function planPersistentCampaign(
       ["size limits of the stream", faults.sizeLimits],
     ],
     hadNoFaults: ({ returnsAtTd: _, ...faults }) =>
-      Object.values(faults).every((times) => times === 0),
+      Object.values(faults).every((count) => count === 0),
     suggestedFaultOptions: "--swarm or --breaks 5%",
   };
 }
@@ -153,7 +153,7 @@ serveRuns(planPersistentCampaign);
  * Returns whether the store is on servers; undefined if neither the options nor the bug determine
  * that.
  */
-function hasServers(
+function usesServers(
   { "--coordinators": coordinators, "--servers": servers }: SimulatePersistentOptions,
   bug: PersistentBug | null,
 ): boolean | undefined {
@@ -162,7 +162,7 @@ function hasServers(
   return bug === null ? undefined : false;
 }
 
-/** Returns the run of a seed, before options are applied. */
+/** Returns a seed's simulation options, before command-line overrides are applied. */
 function baseRun(
   seed: number,
   isSwarm: boolean,

@@ -13,7 +13,7 @@
  * coordinator = 127.0.0.1:5000
  * ```
  *
- * See `typed_files` for the other accepted syntaxes.
+ * See cli/config_files/config_file.ts for the other accepted syntaxes.
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
@@ -41,7 +41,7 @@ const COORDINATOR_SYNONYMS = ["ip", "ip address", "host", "host name"].map((word
   `coordinator ${word}`
 );
 
-const COORDINATOR = new FileSchema({
+const COORDINATOR_SCHEMA = new FileSchema({
   fields: {
     port: ["coordinator port", "server port", "listen port", "tcp port"],
     td: [
@@ -70,7 +70,7 @@ const COORDINATOR = new FileSchema({
   expected: "the port and td",
 });
 
-const PARTICIPANT = new FileSchema({
+const PARTICIPANT_SCHEMA = new FileSchema({
   fields: {
     id: [
       "participant id",
@@ -118,7 +118,7 @@ export interface CoordinatorConfig {
 
 export interface ParticipantConfig {
   readonly id: string;
-  /** As written, relative to the working directory. */
+  /** The log file's path as written, relative to the working directory. */
   readonly log: string;
   readonly coordinator: readonly Address[];
 }
@@ -141,7 +141,7 @@ export async function parseCoordinatorConfig(
   text: string,
   path: string,
 ): Promise<CoordinatorConfig> {
-  const config = await readSettings(text, path, COORDINATOR);
+  const config = await readSettings(text, path, COORDINATOR_SCHEMA);
   const host = config.find("listen");
   const listen = readSetting(
     config,
@@ -175,7 +175,7 @@ export async function parseParticipantConfig(
   path: string,
   warn?: Warn,
 ): Promise<ParticipantConfig> {
-  const config = await readSettings(text, path, PARTICIPANT, warn);
+  const config = await readSettings(text, path, PARTICIPANT_SCHEMA, warn);
   return {
     id: readSetting(config, path, "id", "the participant's ID", parseMemberId),
     log: readSetting(config, path, "log", "the name of the log file", parsePath),
@@ -193,18 +193,18 @@ function withPort(host: string, port: string | undefined): string {
   return port === undefined ? host : `${host} ${port}`;
 }
 
-/** Reads a setting. `what` names it in the error message if it is missing. */
+/** Reads a setting. `label` names the setting in the error message if it is missing. */
 function readSetting<Field extends string, T>(
   config: Entry<Field>,
   path: string,
   field: Field,
-  what: string,
+  label: string,
   parse: (text: string) => T,
 ): T {
   const text = config.find(field);
   const location = `${path}:${config.lineOf(field)}`;
   if (text !== undefined) return inContext(location, () => parse(text));
-  throw new SyntaxError(`${location}: expected ${what}, found the end of the file`);
+  throw new SyntaxError(`${location}: expected ${label}, found the end of the file`);
 }
 
 /**

@@ -15,8 +15,8 @@ export const command: Command<SimulatePersistentOptions> = {
     "Every run is checked against the td rule. While there are faults, no log may contain an " +
     "incorrect entry. After everything has healed, every online member must have all the " +
     "messages that it was promised.",
-    "With --coordinators or --servers, and in some runs of a swarm, the store is on servers that " +
-    "crash, lag and lose calls, and coordinators take turns to lead.",
+    "With --coordinators or --servers, and in some --swarm runs, the store is on servers that " +
+    "crash, lag and lose calls, and the leadership moves between coordinators.",
     ...campaignNotes("members"),
   ],
   parser,

@@ -55,7 +55,7 @@ export interface LoggedEvent {
 export interface RestoredEvent {
   readonly event: "restored";
   /**
-   * The latest change that the restored state includes: a grant, `givenUp` or an earlier restore.
+   * The latest change that the restored state includes: a grant, `markedOffline` or an earlier restore.
    * Null for an empty store. An earlier restore may have lost this change.
    */
   readonly last: PersistentEvent | null;
@@ -87,9 +87,9 @@ export type ReconciledEvent =
     | { readonly event: "removed" }
   );
 
-/** A remark, which is a line other than a message, became durable in a participant's log. */
+/** A marker (a line other than a message) became durable in a participant's log. */
 export interface RemarkedEvent {
-  readonly event: "remarked";
+  readonly event: "marker";
   readonly member: MemberNumber;
   readonly remark:
     /** The participant is a member of the named store, and continues above `after`. */
@@ -109,7 +109,7 @@ export type PersistentEvent =
   /** The coordinator detected a restore and renamed the store, at `at` by its clock. */
   | { readonly event: "renamed"; readonly at: Millis }
   /** A participant's process sent a new request. It has at most one outstanding. */
-  | { readonly event: "asked"; readonly member: MemberNumber; readonly request: string }
+  | { readonly event: "requested"; readonly member: MemberNumber; readonly request: string }
   /** The process received a refusal of its request. */
   | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
   /**
@@ -125,7 +125,7 @@ export type PersistentEvent =
     readonly isUnsaved: boolean;
   }
   /** The coordinator marked a member offline because it had been silent for too long. */
-  | { readonly event: "givenUp"; readonly member: MemberNumber; readonly at: Millis }
+  | { readonly event: "markedOffline"; readonly member: MemberNumber; readonly at: Millis }
   /** The coordinator learned that a member's delivery connection has ended or can't be opened. */
   | { readonly event: "lost"; readonly member: MemberNumber; readonly session: string }
   /**
@@ -150,7 +150,7 @@ export type PersistentEvent =
    * messages that got the same number after a restore.
    */
   | {
-    readonly event: "taken";
+    readonly event: "accepted";
     readonly member: MemberNumber;
     readonly seq: number;
     readonly at?: Millis;
@@ -158,11 +158,11 @@ export type PersistentEvent =
   | LoggedEvent;
 
 /**
- * The subject of a wait: a message, a reply (`answer`), a heartbeat (`sign`), the detection of a
- * dead connection (`notice`), or the next connection attempt, which must come neither too late
- * (`connection`) nor too soon (`pause`).
+ * The subject of a wait: a message, a reply, a heartbeat, the detection of a dead connection, or
+ * the next connection attempt, which must come neither too late (`connection`) nor too soon
+ * (`backoff`).
  */
-export type WaitKind = "message" | "answer" | "sign" | "notice" | "connection" | "pause";
+export type WaitKind = "message" | "reply" | "heartbeat" | "detection" | "connection" | "backoff";
 
 /** The duration of a wait, excluding faults and the time to recover from them. */
 export interface Wait {
@@ -171,7 +171,7 @@ export interface Wait {
   /** When the wait ended, by the observer's clock. */
   readonly at: Millis;
   readonly tookMs: Millis;
-  /** The longest allowed duration in this run; for `pause`, the shortest. */
+  /** The longest allowed duration in this run; for `backoff`, the shortest. */
   readonly boundMs: Millis;
 }
 
@@ -184,8 +184,8 @@ export interface TermRecord {
   /** How far the group's time was ahead of the observer's clock during the term. */
   readonly aheadMs: Millis;
   /**
-   * The index of the term whose time the leader had last heard, and the round trip of that reply;
-   * null if it had heard no term. A leader hears its own term with no delay.
+   * The term that the leader last synchronized its clock with, and the round trip of that exchange;
+   * null if it never did. A leader's own earlier term has a round trip of 0.
    */
   readonly heard: { readonly term: number; readonly roundTripMs: Millis } | null;
   /** The latest-arriving request that the leader replied to; null if it replied to nothing. */
@@ -202,7 +202,7 @@ export interface PersistentHistory {
   readonly tdMs: Millis;
   /** A member that sent a heartbeat within this time may count as alive. */
   readonly silenceMs: Millis;
-  /** The coordinator must not give up on a member that has been silent for less than this. */
+  /** The coordinator must not mark a member offline after a shorter silence than this. */
   readonly giveUpMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];

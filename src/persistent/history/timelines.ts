@@ -7,7 +7,7 @@
 import type { Millis } from "../../base/process.ts";
 import type { PersistentEvent, RestoredEvent, StoredEvent } from "./persistent_history.ts";
 
-/** The life of the store from its creation or a restore until the next restore. */
+/** The period of the store from its creation or a restore until the next restore. */
 export interface Timeline {
   /** The events that led to the restored state, oldest first. */
   readonly inherited: readonly PersistentEvent[];
@@ -33,7 +33,7 @@ interface MutableTimeline extends Timeline {
 }
 
 /** Where a message was stored. */
-interface Origin {
+interface MessageOrigin {
   readonly index: number;
   readonly timeline: Timeline;
   /** The latest restore that the store had recorded. */
@@ -45,42 +45,51 @@ interface Origin {
 /** All timelines of a history. */
 export class Timelines {
   readonly #events: readonly PersistentEvent[];
-  readonly #all: MutableTimeline[] = [{
+  readonly #timelines: MutableTimeline[] = [{
     startIndex: 0,
     inherited: [],
     restores: [],
     messages: new Map(),
   }];
-  readonly #origins = new Map<StoredEvent, Origin>();
+  readonly #origins = new Map<StoredEvent, MessageOrigin>();
   readonly #bySeq = new Map<number, StoredEvent[]>();
   /** By the event that recorded the restore. */
-  readonly #known = new Map<PersistentEvent, KnownRestore>();
+  readonly #recordedRestores = new Map<PersistentEvent, KnownRestore>();
   /** The latest restore that the store has recorded at the end of the run. */
   readonly knownAtEnd: KnownRestore | undefined;
 
   constructor(events: readonly PersistentEvent[]) {
     this.#events = events;
-    let known: KnownRestore | undefined;
+    let lastRecordedRestore: KnownRestore | undefined;
     for (let index = 0; index < events.length; index++) {
       const event = events[index]!;
-      if (event.event === "restored") known = this.knownIn(this.#restore(event, index)).at(-1);
-      const timeline = this.#all.at(-1)!;
-      const isRecord = event.event === "restored" ? event.isRecorded : event.event === "renamed";
-      if (isRecord && this.#all.length > 1) {
-        known = { restoredIndex: timeline.startIndex, knownIndex: index };
-        this.#known.set(event, known);
+      if (event.event === "restored") {
+        lastRecordedRestore = this.knownIn(this.#restore(event, index)).at(-1);
+      }
+      const timeline = this.#timelines.at(-1)!;
+      const recordsRestore = event.event === "restored"
+        ? event.isRecorded
+        : event.event === "renamed";
+      if (recordsRestore && this.#timelines.length > 1) {
+        lastRecordedRestore = { restoredIndex: timeline.startIndex, knownIndex: index };
+        this.#recordedRestores.set(event, lastRecordedRestore);
       }
       if (event.event !== "stored") continue;
       timeline.messages.getOrInsert(event.seq, event);
       this.#bySeq.getOrInsert(event.seq, []).push(event);
-      this.#origins.set(event, { index, timeline, known, lostIndex: Infinity });
+      this.#origins.set(event, {
+        index,
+        timeline,
+        known: lastRecordedRestore,
+        lostIndex: Infinity,
+      });
     }
-    this.knownAtEnd = known;
+    this.knownAtEnd = lastRecordedRestore;
   }
 
   /** Returns whether the store lost everything, possibly including its name, before this event. */
   wasEmptied(index: number): boolean {
-    return this.#all.slice(1).some(({ startIndex, inherited }) =>
+    return this.#timelines.slice(1).some(({ startIndex, inherited }) =>
       startIndex < index && inherited.length === 0
     );
   }
@@ -99,18 +108,18 @@ export class Timelines {
         origin.lostIndex = Math.min(origin.lostIndex, startIndex);
       }
     }
-    this.#all.push({
+    this.#timelines.push({
       startIndex,
       inherited,
       restores: [...source.restores, startIndex],
       messages,
     });
-    return this.#all.at(-1)!;
+    return this.#timelines.at(-1)!;
   }
 
   /** The index of the first restore; Infinity if there is none. */
   get firstRestoreIndex(): number {
-    return this.#all[1]?.startIndex ?? Infinity;
+    return this.#timelines[1]?.startIndex ?? Infinity;
   }
 
   /** Returns the timeline that is current at an event. */
@@ -119,7 +128,7 @@ export class Timelines {
   }
 
   #at(index: number): MutableTimeline {
-    return this.#all.findLast(({ startIndex }) => startIndex <= index)!;
+    return this.#timelines.findLast(({ startIndex }) => startIndex <= index)!;
   }
 
   /** Returns all messages that ever had number `seq`, oldest first. */
@@ -176,11 +185,11 @@ export class Timelines {
 
   /** Returns the restore that an event recorded, if any. */
   recordedBy(event: PersistentEvent): KnownRestore | undefined {
-    return this.#known.get(event);
+    return this.#recordedRestores.get(event);
   }
 
   /** Returns the recorded restores that a timeline inherits from its backup, oldest first. */
   knownIn({ inherited }: Timeline): KnownRestore[] {
-    return inherited.flatMap((event) => this.#known.get(event) ?? []);
+    return inherited.flatMap((event) => this.#recordedRestores.get(event) ?? []);
   }
 }

@@ -86,7 +86,7 @@ export function memberToJson(
 }
 
 /** A well-formed but unexpected reply. The server is known to be a coordinator. */
-class UnexpectedReply extends ProtocolMismatch {}
+class UnexpectedReplyError extends ProtocolMismatch {}
 
 /** An operation on a connection to the coordinator at `address`. */
 type Operation<T> = (connection: TcpConnection, address: Address) => Promise<T>;
@@ -112,22 +112,24 @@ export class CoordinatorClient {
    * been executed.
    */
   async send(request: Request, options: RequestOptions = {}): Promise<Reply> {
-    const { timeoutMs = REQUEST_TIMEOUT_MS, isOnce, signal, onCause } = options;
-    const since = performance.now();
-    using stall = isOnce ? null : this.diagnose({ timeoutMs, waitingSince: () => since, onCause });
+    const { timeoutMs = REQUEST_TIMEOUT_MS, isOnce: isSingleAttempt, signal, onCause } = options;
+    const startedAt = performance.now();
+    using diagnosis = isSingleAttempt
+      ? null
+      : this.diagnose({ timeoutMs, waitingSince: () => startedAt, onCause });
     try {
       return await this.#withRetries(
         options,
-        (connection, at) => exchangeFenced(connection, at, request),
+        (connection, address) => exchangeFenced(connection, address, request),
       );
     } catch (error) {
-      throw stall === null || signal?.aborted ? error : stall.explain(error as Error);
+      throw diagnosis === null || signal?.aborted ? error : diagnosis.explain(error as Error);
     }
   }
 
   /**
-   * Returns a diagnosis that looks for the cause whenever one of the caller's requests stalls,
-   * until it is disposed of.
+   * Starts looking for the cause whenever one of the caller's requests stalls. Dispose of the
+   * result to stop.
    */
   diagnose(options: StallOptions): StallDiagnosis {
     return new StallDiagnosis(
@@ -158,28 +160,29 @@ export class CoordinatorClient {
     if (remote.length === 0) return candidates[0]!.host;
     const host = await this.#withRetries(options, getLocalHost);
     if (!isLoopback(host) || addresses.length === 1) return host;
-    // That coordinator is on this machine, but any of the others may become the leader.
+    // The coordinator that answered is on this machine, but a remote one may become the leader.
     let isAnyUnreachable = false;
     for (const address of remote) {
-      const other = await this.#attempt(
+      const candidateHost = await this.#attempt(
         address,
         this.#selector.attemptTimeoutMs(REQUEST_TIMEOUT_MS),
         options.signal,
         getLocalHost,
       )
         .catch(() => null);
-      if (other !== null && !isLoopback(other)) return other;
-      isAnyUnreachable ||= other === null;
+      if (candidateHost !== null && !isLoopback(candidateHost)) return candidateHost;
+      isAnyUnreachable ||= candidateHost === null;
     }
     return isAnyUnreachable ? externalHosts()[0] ?? host : host;
   }
 
   /** Connects and runs an operation, retrying until it succeeds or times out. */
   async #withRetries<T>(
-    { timeoutMs = REQUEST_TIMEOUT_MS, isOnce = false, signal, onWarning }: RequestOptions,
+    { timeoutMs = REQUEST_TIMEOUT_MS, isOnce: isSingleAttempt = false, signal, onWarning }:
+      RequestOptions,
     operation: Operation<T>,
   ): Promise<T> {
-    const end = performance.now() + timeoutMs;
+    const deadline = performance.now() + timeoutMs;
     const attemptTimeoutMs = Math.min(
       ATTEMPT_TIMEOUT_MS,
       this.#selector.attemptTimeoutMs(timeoutMs),
@@ -188,11 +191,11 @@ export class CoordinatorClient {
     const failures = new AttemptErrors(this.#selector);
     for (let round = 1;; round++) {
       for (const address of this.#selector.candidates) {
-        const deadlineMs = Math.ceil(
-          Math.max(1, Math.min(attemptTimeoutMs, end - performance.now())),
+        const attemptMs = Math.ceil(
+          Math.max(1, Math.min(attemptTimeoutMs, deadline - performance.now())),
         );
         try {
-          const result = await this.#attempt(address, deadlineMs, signal, operation);
+          const result = await this.#attempt(address, attemptMs, signal, operation);
           this.#selector.markSucceeded(address);
           return result;
         } catch (error) {
@@ -200,11 +203,11 @@ export class CoordinatorClient {
           this.#selector.markFailed(address);
           failures.add(address, error as Error);
         }
-        if (performance.now() >= end) break;
+        if (performance.now() >= deadline) break;
       }
-      if (failures.isPermanent) throw await this.#explain(failures.error);
-      const retryAt = isOnce ? Infinity : backoff.after(performance.now());
-      if (retryAt >= end) throw failures.error;
+      if (failures.isPermanent) throw await this.#explainMismatch(failures.error);
+      const retryAt = isSingleAttempt ? Infinity : backoff.after(performance.now());
+      if (retryAt >= deadline) throw failures.error;
       if (round === 1) onWarning?.(failures.error.message);
       await pause(retryAt - performance.now(), signal);
     }
@@ -212,13 +215,13 @@ export class CoordinatorClient {
 
   async #attempt<T>(
     address: Address,
-    deadlineMs: number,
+    attemptMs: number,
     signal: AbortSignal | undefined,
     operation: Operation<T>,
   ): Promise<T> {
     using connection = await connectTcp("coordinator", address, {
-      timeoutMs: deadlineMs,
-      deadlineMs,
+      timeoutMs: attemptMs,
+      deadlineMs: attemptMs,
       isServer: true,
       authenticator: this.#authenticator,
       ...(signal === undefined ? {} : { signal }),
@@ -227,11 +230,11 @@ export class CoordinatorClient {
     return await operation(connection, address);
   }
 
-  /** For a single address, finds out what kind of server is listening there instead. */
-  async #explain(error: Error): Promise<Error> {
-    const [only, ...others] = this.#selector.addresses;
-    if (others.length > 0 || error instanceof UnexpectedReply) return error;
-    return await explainWrongServer("coordinator", only!, error, this.#authenticator);
+  /** If there is only one address, adds what kind of server is listening there to the error. */
+  async #explainMismatch(error: Error): Promise<Error> {
+    const [address, ...otherAddresses] = this.#selector.addresses;
+    if (otherAddresses.length > 0 || error instanceof UnexpectedReplyError) return error;
+    return await explainWrongServer("coordinator", address!, error, this.#authenticator);
   }
 }
 
@@ -248,7 +251,7 @@ async function exchangeFenced(
   for (const fence = new ConnectionFence();;) {
     const reply = await exchange(connection, address, fence.stamp(request));
     if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
-      throw new UnexpectedReply(address, "it answered a different request");
+      throw new UnexpectedReplyError(address, "it answered a different request");
     }
     // If the coordinator couldn't parse the request, its reply has no ID.
     if (!fence.mustRetry(reply)) return { ...reply, request: request.request };
@@ -260,14 +263,16 @@ async function exchangeStatus(
   address: Address,
 ): Promise<CoordinatorStatus> {
   const reply = await exchange(connection, address, { type: "status" });
-  if (reply.type === "ok") throw new UnexpectedReply(address, "it answered a different request");
+  if (reply.type === "ok") {
+    throw new UnexpectedReplyError(address, "it answered a different request");
+  }
   if (reply.type === "status") {
     const { type: _type, ...status } = reply;
     return status;
   }
   throw isNoLeaderReply(reply)
     ? new NoLeader(reply.reason)
-    : new UnexpectedReply(address, reply.reason);
+    : new UnexpectedReplyError(address, reply.reason);
 }
 
 async function exchange(
@@ -278,8 +283,10 @@ async function exchange(
   void connection.send(request);
   const message = await connection.receive();
   if (message === undefined) {
-    const why = connection.closeReason ?? "no answer";
-    throw connection.malformed ? new ProtocolMismatch(address, why) : new NoAnswer(address, why);
+    const reason = connection.closeReason ?? "no answer";
+    throw connection.malformed
+      ? new ProtocolMismatch(address, reason)
+      : new NoAnswer(address, reason);
   }
   try {
     return decodeCoordinatorReply(message);

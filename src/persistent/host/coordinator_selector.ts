@@ -19,15 +19,15 @@ const ATTEMPT_TIMEOUT_MS: Millis = 3000;
 
 /** A coordinator was reached but didn't answer. */
 export class NoAnswer extends Error {
-  constructor(address: Address, readonly why: string) {
-    super(`No answer from the coordinator at ${formatAddress(address)} (${why})`);
+  constructor(address: Address, readonly reason: string) {
+    super(`No answer from the coordinator at ${formatAddress(address)} (${reason})`);
   }
 }
 
 /** The reply is invalid, so retrying at this address is pointless. */
 export class ProtocolMismatch extends Error {
-  constructor(address: Address, why: string) {
-    super(`${formatAddress(address)} isn't a coordinator, or runs another version: ${why}`);
+  constructor(address: Address, reason: string) {
+    super(`${formatAddress(address)} isn't a coordinator, or runs another version: ${reason}`);
   }
 }
 
@@ -46,7 +46,7 @@ export class CoordinatorSelector {
   }
 
   private constructor(addresses: readonly Address[]) {
-    if (addresses[0] === undefined) throw new RangeError("There must be a coordinator");
+    if (addresses[0] === undefined) throw new RangeError("At least one coordinator is required");
     this.addresses = addresses;
     this.#current = addresses[0];
   }
@@ -87,7 +87,9 @@ export class AttemptErrors {
 
   /** Whether none of the addresses belongs to a coordinator. */
   get isPermanent(): boolean {
-    return this.#addresses.every((each) => this.#errors.get(each) instanceof ProtocolMismatch);
+    return this.#addresses.every((address) =>
+      this.#errors.get(address) instanceof ProtocolMismatch
+    );
   }
 
   /** A one-line summary of all errors. */
@@ -96,11 +98,11 @@ export class AttemptErrors {
     if (this.#addresses.length === 1) return errors[0]!;
     const noLeader = errors.find((error) => error instanceof NoLeader);
     if (noLeader !== undefined) return noLeader;
-    const tried = this.#addresses.flatMap((address) => {
+    const attempts = this.#addresses.flatMap((address) => {
       const error = this.#errors.get(address);
       return error === undefined ? [] : [`${formatAddress(address)} (${summarizeError(error)})`];
     });
-    return new Error(`No coordinator answers at ${tried.join(", ")}`);
+    return new Error(`No coordinator answers at ${attempts.join(", ")}`);
   }
 
   add(address: Address, error: Error): void {
@@ -117,8 +119,8 @@ export class AttemptErrors {
 }
 
 function summarizeError(error: Error): string {
-  if (error instanceof NoAnswer) return error.why;
-  if (error instanceof ProtocolMismatch) return "no coordinator, or another version";
+  if (error instanceof NoAnswer) return error.reason;
+  if (error instanceof ProtocolMismatch) return "not a coordinator, or another version";
   if (error.cause instanceof RejectedError) {
     return `rejected the connection: ${error.cause.message}`;
   }

@@ -1,9 +1,10 @@
 /**
  * Finds out why a request is stalled.
  *
- * A coordinator that can't use its store leaves requests unanswered, because an error would mean
- * that nothing was changed. Only its reply to `status` gives the cause. The client therefore
- * requests the status while it is still waiting, which doesn't extend its timeout.
+ * A coordinator that can't use its store leaves requests unanswered: an error reply promises that
+ * the request had no effect, which the coordinator can't guarantee. Only its reply to `status`
+ * gives the cause. The client therefore requests the status while it is still waiting, which
+ * doesn't extend its timeout.
  */
 
 import type { Address } from "../../base/address.ts";
@@ -11,11 +12,11 @@ import type { Millis } from "../../base/process.ts";
 import { NoAnswer, NoLeader } from "./coordinator_selector.ts";
 
 /**
- * A request counts as stalled after this time, or sooner with a short timeout. It is longer than a
- * typical change of leader, so that the members of a large group don't all query the new one.
+ * A request counts as stalled after this time, or sooner with a short timeout. This exceeds a
+ * typical failover, so that the members of a large group don't all query the new leader.
  */
-const STALLED_MS: Millis = 3000;
-const STALLED_MIN_MS: Millis = 100;
+const STALL_THRESHOLD_MS: Millis = 3000;
+const MIN_STALL_THRESHOLD_MS: Millis = 100;
 
 /** A coordinator answers `status`, or explains why it can't, within this time. */
 const STATUS_TIMEOUT_MS: Millis = 2500;
@@ -57,21 +58,21 @@ export class StallDiagnosis implements Disposable {
   readonly #addresses: readonly Address[];
   readonly #probe: StatusProbe;
   readonly #options: StallOptions;
-  readonly #stalledMs: Millis;
+  readonly #stallThresholdMs: Millis;
   #timer: ReturnType<typeof setTimeout>;
   #stall: Stall | null = null;
   /** Null until the first probe, since most requests never need one. */
-  #closing: AbortController | null = null;
+  #abortController: AbortController | null = null;
 
   constructor(addresses: readonly Address[], probe: StatusProbe, options: StallOptions) {
     this.#addresses = addresses;
     this.#probe = probe;
     this.#options = options;
-    this.#stalledMs = Math.max(
-      STALLED_MIN_MS,
-      Math.min(STALLED_MS, options.timeoutMs - STATUS_TIMEOUT_MS),
+    this.#stallThresholdMs = Math.max(
+      MIN_STALL_THRESHOLD_MS,
+      Math.min(STALL_THRESHOLD_MS, options.timeoutMs - STATUS_TIMEOUT_MS),
     );
-    this.#timer = setTimeout(() => this.#check(), this.#stalledMs);
+    this.#timer = setTimeout(() => this.#check(), this.#stallThresholdMs);
   }
 
   /**
@@ -86,7 +87,7 @@ export class StallDiagnosis implements Disposable {
 
   [Symbol.dispose](): void {
     clearTimeout(this.#timer);
-    this.#closing?.abort();
+    this.#abortController?.abort();
   }
 
   get #currentStall(): Stall | null {
@@ -96,7 +97,7 @@ export class StallDiagnosis implements Disposable {
   #check(): void {
     const now = performance.now();
     const since = this.#options.waitingSince() ?? now;
-    const remainingMs = since + this.#stalledMs - now;
+    const remainingMs = since + this.#stallThresholdMs - now;
     this.#timer = setTimeout(
       () => this.#check(),
       remainingMs > 0 ? Math.ceil(remainingMs) : RETRY_MS,
@@ -110,7 +111,7 @@ export class StallDiagnosis implements Disposable {
   }
 
   async #runProbe(address: Address, stall: Stall): Promise<void> {
-    const { signal } = this.#closing ??= new AbortController();
+    const { signal } = this.#abortController ??= new AbortController();
     stall.probeAt.set(address, Infinity);
     const error = await this.#probe(address, signal).then(() => null, (error: Error) => error);
     if (signal.aborted || stall !== this.#currentStall) return;

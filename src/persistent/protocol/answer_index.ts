@@ -1,8 +1,8 @@
 /**
  * Deduplicates requests: a fixed-size hash table of the answers to the last million requests, which
- * evicts the oldest entry.
+ * evicts the oldest entry. An answer is the sequence number in a request's reply.
  *
- * It uses 32 bytes per request and allocates no objects, so its cost is independent of load.
+ * The table uses 32 bytes per request and allocates no objects, so its cost is independent of load.
  * Requests that share a slot form a chain from newest to oldest, like the hash chains of an LZ77
  * window. A lookup stops at the first entry that has been evicted.
  *
@@ -24,17 +24,17 @@ export class AnswerIndex {
   readonly #mask: number;
   readonly #seed: number;
   /** The newest answer in each slot, or 0 if the slot is empty. */
-  readonly #latest: Float64Array;
+  readonly #chainHeads: Float64Array;
   readonly #entries: Int32Array;
   readonly #seqs: Float64Array;
   #count = 0;
   /** Answers up to this one have been overwritten. */
-  #evicted = 0;
+  #evictedUpTo = 0;
   /**
    * The most recently hashed request. It is cached because `add` usually follows `find` for the
    * same request.
    */
-  #request: string | null = null;
+  #hashedRequest: string | null = null;
   readonly #hash = new Int32Array(3);
 
   /**
@@ -44,7 +44,7 @@ export class AnswerIndex {
   constructor(capacity: number, seed: number) {
     this.#mask = capacity - 1;
     this.#seed = seed;
-    this.#latest = new Float64Array(capacity);
+    this.#chainHeads = new Float64Array(capacity);
     this.#entries = new Int32Array(ENTRY_WORDS * capacity);
     this.#seqs = new Float64Array(capacity);
   }
@@ -59,14 +59,14 @@ export class AnswerIndex {
     const answer = ++this.#count;
     const capacity = this.#mask + 1;
     const slot = hash[0]! & this.#mask;
-    const at = ENTRY_WORDS * (answer & this.#mask);
-    this.#entries[at] = hash[0]!;
-    this.#entries[at + 1] = hash[1]!;
-    this.#entries[at + 2] = hash[2]!;
-    this.#entries[at + 3] = Math.min(answer - this.#latest[slot]!, capacity);
+    const offset = ENTRY_WORDS * (answer & this.#mask);
+    this.#entries[offset] = hash[0]!;
+    this.#entries[offset + 1] = hash[1]!;
+    this.#entries[offset + 2] = hash[2]!;
+    this.#entries[offset + 3] = Math.min(answer - this.#chainHeads[slot]!, capacity);
     this.#seqs[answer & this.#mask] = seq;
-    this.#latest[slot] = answer;
-    this.#evicted = Math.max(this.#evicted, answer - capacity);
+    this.#chainHeads[slot] = answer;
+    this.#evictedUpTo = Math.max(this.#evictedUpTo, answer - capacity);
   }
 
   /**
@@ -76,25 +76,29 @@ export class AnswerIndex {
   find(request: string): number | undefined {
     const hash = this.#computeHash(request);
     const entries = this.#entries;
-    for (let answer = this.#latest[hash[0]! & this.#mask]!; answer > this.#evicted;) {
-      const at = ENTRY_WORDS * (answer & this.#mask);
-      if (entries[at] === hash[0] && entries[at + 1] === hash[1] && entries[at + 2] === hash[2]) {
+    for (let answer = this.#chainHeads[hash[0]! & this.#mask]!; answer > this.#evictedUpTo;) {
+      const offset = ENTRY_WORDS * (answer & this.#mask);
+      if (
+        entries[offset] === hash[0] && entries[offset + 1] === hash[1] &&
+        entries[offset + 2] === hash[2]
+      ) {
         return this.#seqs[answer & this.#mask];
       }
-      answer -= entries[at + 3]!;
+      answer -= entries[offset + 3]!;
     }
     return undefined;
   }
 
   /** Removes all answers except the first `count`. */
   truncate(count: number): void {
-    if (count < this.#evicted) {
-      this.#latest.fill(0);
-      this.#count = this.#evicted = count;
+    if (count < this.#evictedUpTo) {
+      this.#chainHeads.fill(0);
+      this.#count = this.#evictedUpTo = count;
     }
     for (; this.#count > count; this.#count--) {
-      const at = ENTRY_WORDS * (this.#count & this.#mask);
-      this.#latest[this.#entries[at]! & this.#mask] = this.#count - this.#entries[at + 3]!;
+      const offset = ENTRY_WORDS * (this.#count & this.#mask);
+      this.#chainHeads[this.#entries[offset]! & this.#mask] = this.#count -
+        this.#entries[offset + 3]!;
     }
   }
 
@@ -104,9 +108,9 @@ export class AnswerIndex {
    */
   #computeHash(request: string): Int32Array {
     const hash = this.#hash;
-    if (request === this.#request) return hash;
-    this.#request = request;
-    const { length } = request;
+    if (request === this.#hashedRequest) return hash;
+    this.#hashedRequest = request;
+    const length = request.length;
     let a = this.#seed ^ length;
     let b = ~this.#seed;
     let c = 0x1656_67b1;

@@ -2,13 +2,14 @@
  * The coordinator of a persistent multicast. It stores messages for offline members and delivers
  * them to online members.
  *
- * The host feeds it network input and calls `endTurn` at the end of each event loop iteration.
- * `endTurn` commits the turn's writes as one batch (group commit), then sends the replies, and then
- * opens and closes connections and pushes messages. A reply therefore means that the request is on
- * disk, and no participant sees data that could still be lost.
+ * The host feeds it network input and calls `endTurn` at the end of each event loop iteration (a
+ * turn). `endTurn` commits the turn's writes as one batch (group commit), then sends the replies,
+ * and then opens and closes connections and pushes messages. A reply therefore means that the
+ * request is on disk, and no participant sees data that could still be lost.
  *
  * - Getters: `deadline`, `delivered`, `members`, `expectsConnection`.
- * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`.
+ * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`. A link is a
+ *   member's delivery connection.
  * - Store input: `messagesLoaded`.
  * - Time: `tick` when the deadline is reached, before `endTurn`; `clockSetAhead`.
  *
@@ -47,7 +48,7 @@ const LINK_TIMEOUT_HEARTBEATS = 10;
 /**
  * When there are no messages to prune, old answers are pruned this many times per retention period.
  */
-const ANSWER_PRUNINGS = 5;
+const ANSWER_PRUNINGS_PER_RETENTION = 5;
 
 /** The parts of a coordinator that the simulator replaces to inject bugs. */
 export interface CoordinatorParts {
@@ -66,7 +67,7 @@ export const COORDINATOR_PARTS: CoordinatorParts = {
 };
 
 export interface CoordinatorOptions extends PushOptions {
-  /** The persistence threshold. Fractions of a millisecond are ignored. */
+  /** The persistence threshold (td). Fractions of a millisecond are ignored. */
   readonly tdMs: Millis;
   readonly log: MessageLog;
   /**
@@ -74,7 +75,6 @@ export interface CoordinatorOptions extends PushOptions {
    * characters, without spaces or `+`.
    */
   readonly epoch: string;
-  /** Overrides for the default limits. */
   readonly limits?: Partial<CoordinatorLimits>;
 }
 
@@ -138,7 +138,7 @@ export class Coordinator {
   readonly #parts: CoordinatorParts;
   readonly #presence: Presence;
   /** Looks up messages by their real age, correcting for clock jumps. */
-  readonly #ages: Pick<MessageLog, "firstSince">;
+  readonly #ageIndex: Pick<MessageLog, "firstSince">;
   readonly #startedAt: Millis;
   readonly #roster: Roster;
   readonly #rules: MembershipRules;
@@ -146,7 +146,7 @@ export class Coordinator {
   readonly #recovery: Recovery;
   /** The store's history at the end of the last turn. */
   #history: StoreHistory;
-  readonly #pushes: PushScheduler;
+  readonly #pushScheduler: PushScheduler;
   readonly #limits: CoordinatorLimits;
   readonly #offlineTimeoutMs: Millis;
   readonly #links: DeliveryLinks;
@@ -183,22 +183,26 @@ export class Coordinator {
     this.#parts = parts;
     const clock = new SteadyClock(latestTime(log), now);
     this.#startedAt = clock.read(now);
-    this.#ages = { firstSince: (time) => log.firstSince(clock.shownAt(time)) };
+    this.#ageIndex = { firstSince: (time) => log.firstSince(clock.shownAt(time)) };
     this.#roster = new Roster(log, this.#startedAt);
     this.#presence = new Presence(this.#roster, clock, this.#startedAt, limits.heartbeatMs);
     this.#tokens = parts.makeTokens(options.epoch);
-    this.#recovery = parts.makeRecovery(log, options.epoch, (seq) => this.#pushes.messageAt(seq));
+    this.#recovery = parts.makeRecovery(
+      log,
+      options.epoch,
+      (seq) => this.#pushScheduler.messageAt(seq),
+    );
     this.#history = log.history;
     this.#rules = new MembershipRules(
       options.tdMs,
       log,
       this.#roster,
       parts.cursorAfterReturn,
-      this.#ages,
+      this.#ageIndex,
       this.#presence,
       this.#recovery,
     );
-    this.#pushes = new PushScheduler(log, outbox, options, limits);
+    this.#pushScheduler = new PushScheduler(log, outbox, options, limits);
     this.#offlineTimeoutMs = Math.max(options.tdMs, limits.giveUpMs);
     this.#prunedAt = this.#startedAt;
     this.#maintenanceAt = now + limits.heartbeatMs;
@@ -207,7 +211,7 @@ export class Coordinator {
       outbox,
       roster: this.#roster,
       presence: this.#presence,
-      pushes: this.#pushes,
+      pushes: this.#pushScheduler,
       makeLink: parts.makeLink,
     });
     this.#links.reconcile(this.#roster.values(), log.store, now);
@@ -215,7 +219,7 @@ export class Coordinator {
 
   /** When `tick` must be called next, on the host's clock. */
   get deadline(): Millis {
-    return Math.min(this.#maintenanceAt, this.#links.deadline, this.#pushes.deadline);
+    return Math.min(this.#maintenanceAt, this.#links.deadline, this.#pushScheduler.deadline);
   }
 
   /** The number of messages acknowledged since the start, counted once per member. */
@@ -237,7 +241,7 @@ export class Coordinator {
         state: record.state,
         connected: link !== null,
         backlog: record.state === "online"
-          ? Math.max(0, this.#pushes.lastSeq - member.cursor)
+          ? Math.max(0, this.#pushScheduler.lastSeq - member.cursor)
           : this.#rules.pendingCount(member, at),
         inFlight: link?.inFlight ?? 0,
         lastAckAgeMs: member.hasSentHeartbeat ? at - member.aliveAt : null,
@@ -271,8 +275,8 @@ export class Coordinator {
     const seq = this.#findAnswer(request, key);
     if (seq !== undefined) PERSISTENT_COVERAGE_POINTS.duplicateRequest.hit();
     const reply = seq === undefined
-      ? this.#perform(request, key, this.#presence.time(now))
-      : this.#ok(request.request, seq);
+      ? this.#execute(request, key, this.#presence.time(now))
+      : this.#okReply(request.request, seq);
     this.#replies.push({ connection, reply, request });
   }
 
@@ -285,20 +289,22 @@ export class Coordinator {
     return this.#log.seqOfRequest(key);
   }
 
-  #perform(request: Request, key: string, now: Millis): Reply {
+  #execute(request: Request, key: string, now: Millis): Reply {
     if (startsSession(request) && request.position !== undefined) {
       this.#recovery.checkLog(request.position, now);
       this.#rules.reconcile(request, now);
     }
     const refusal = this.#rules.refuse(request, now);
     if (refusal !== null) return { type: "error", request: request.request, ...refusal };
-    const full = request.type === "msend" ? this.#reserveSpace(request) : null;
-    if (full !== null) return notStored(request.request, full);
+    const storeFullReason = request.type === "msend" ? this.#reserveSpace(request) : null;
+    if (storeFullReason !== null) return notStoredReply(request.request, storeFullReason);
     this.#isBatchOpen = true;
-    if (request.type === "msend") return this.#ok(request.request, this.#append(request, key, now));
+    if (request.type === "msend") {
+      return this.#okReply(request.request, this.#append(request, key, now));
+    }
     const seq = this.#rules.apply(request, now);
     this.#log.remember(key, seq, now);
-    return this.#ok(request.request, seq);
+    return this.#okReply(request.request, seq);
   }
 
   /**
@@ -322,39 +328,40 @@ export class Coordinator {
     return seq;
   }
 
-  #ok(request: string, seq: number): Reply {
+  #okReply(request: string, seq: number): Reply {
     return { type: "ok", request, seq, store: this.#log.store };
   }
 
   // --- delivery connections
 
   /**
-   * Handles a newly opened delivery connection. The participant has all messages up to `logged`.
+   * Handles a newly opened delivery connection. The participant has all messages up to
+   * `loggedUpTo`.
    *
    * @param at The send time of that message, if the participant reports it.
-   * @param diverged The end of the participant's log, if it contradicts the store's history.
+   * @param divergedEnd The end of the participant's log, if it contradicts the store's history.
    */
   linkOpened(
     link: number,
     id: MemberId,
     session: string,
-    logged: number,
+    loggedUpTo: number,
     now: Millis,
     at?: Millis,
-    diverged?: LogPosition,
+    divergedEnd?: LogPosition,
   ): void {
-    this.#links.opened(link, id, session, logged, now, at, diverged);
+    this.#links.opened(link, id, session, loggedUpTo, now, at, divergedEnd);
   }
 
   /**
    * Handles a failed connection attempt.
    *
-   * @param isGone Whether the process is known to have exited, so that its messages are kept only
-   * for td. A refused connection doesn't prove this: a firewall, NAT or proxy can refuse on behalf
-   * of a live process.
+   * @param hasExited Whether the process is known to have exited, so that its messages are kept
+   * only for td. A refused connection doesn't prove this: a firewall, NAT or proxy can refuse on
+   * behalf of a live process.
    */
-  linkFailed(id: MemberId, session: string, now: Millis, isGone = false): void {
-    this.#links.failed(id, session, now, isGone);
+  linkFailed(id: MemberId, session: string, now: Millis, hasExited = false): void {
+    this.#links.failed(id, session, now, hasExited);
   }
 
   /** Handles a cumulative acknowledgement of all messages up to `seq`. */
@@ -368,7 +375,7 @@ export class Coordinator {
 
   /** Called when the store has fetched messages that weren't cached. */
   messagesLoaded(): void {
-    for (const member of this.#links.members()) this.#pushes.wake(member);
+    for (const member of this.#links.members()) this.#pushScheduler.wake(member);
   }
 
   // --- time
@@ -412,24 +419,26 @@ export class Coordinator {
   }
 
   /**
-   * Runs right after the cursors are saved, so it never prunes a message that a saved cursor still
-   * needs.
+   * Prunes the store. Runs right after the cursors are saved, so it never prunes a message that a
+   * saved cursor still needs.
    */
   #prune(at: Millis): void {
     const { tdMs } = this.#options;
     const upTo = Math.min(
-      prunableUpTo(this.#roster.values(), this.#log, tdMs, this.#ages),
-      this.#recovery.keptAbove(tdMs, this.#offlineTimeoutMs, this.#ages),
+      prunableUpTo(this.#roster.values(), this.#log, tdMs, this.#ageIndex),
+      this.#recovery.keptAbove(tdMs, this.#offlineTimeoutMs, this.#ageIndex),
     );
     const hasPrunable = upTo > this.#prunedUpTo;
-    const { rememberMs } = this.#limits;
-    if (!hasPrunable && at - this.#prunedAt < rememberMs / ANSWER_PRUNINGS) return;
+    const { rememberMs: answerRetentionMs } = this.#limits;
+    if (!hasPrunable && at - this.#prunedAt < answerRetentionMs / ANSWER_PRUNINGS_PER_RETENTION) {
+      return;
+    }
     // Keep old answers for a while after a restart: clients of the previous run may still be
     // retrying.
-    const mayPruneAnswers = at - this.#startedAt > rememberMs;
+    const mayPruneAnswers = at - this.#startedAt > answerRetentionMs;
     if (hasPrunable) PERSISTENT_COVERAGE_POINTS.pruned.hit();
     if (mayPruneAnswers) PERSISTENT_COVERAGE_POINTS.answersForgotten.hit();
-    this.#log.prune(upTo, mayPruneAnswers ? at - rememberMs : 0);
+    this.#log.prune(upTo, mayPruneAnswers ? at - answerRetentionMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
       PERSISTENT_COVERAGE_POINTS.prunedPast.hit();
@@ -453,7 +462,7 @@ export class Coordinator {
       this.#log.history !== this.#history;
     const failure = isChanged ? this.#commit(now) : null;
     this.#history = this.#log.history;
-    const changed = failure === null ? this.#roster.commit() : this.#roster.rollBack();
+    const changedMembers = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     const replies = this.#replies;
     this.#replies = [];
     if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
@@ -465,9 +474,9 @@ export class Coordinator {
         isGranted ? { ...reply, ...this.#recovery.timeline } : reply,
       );
     }
-    this.#links.reconcile(changed, this.#log.store, now);
+    this.#links.reconcile(changedMembers, this.#log.store, now);
     this.#links.retry(now);
-    this.#pushes.push(now, (member, last) => this.#links.skip(member, last, now));
+    this.#pushScheduler.push(now, (member, last) => this.#links.skip(member, last, now));
   }
 
   /** Returns the reason if the commit fails, otherwise null. */
@@ -482,7 +491,7 @@ export class Coordinator {
       this.#prunedUpTo = 0;
       return error instanceof Error ? error.message : String(error);
     }
-    if (batch.length > 0) this.#pushes.add(batch, this.#links.members(), now);
+    if (batch.length > 0) this.#pushScheduler.add(batch, this.#links.members(), now);
     return null;
   }
 
@@ -491,13 +500,13 @@ export class Coordinator {
    * batch still succeeds.
    */
   #replyAfterFailure({ reply, request }: HeldReply, failure: string): Reply {
-    const isDone = this.#findAnswer(request, requestKey(request)) !== undefined;
-    if (reply.type === "error" || isDone) return reply;
-    return notStored(reply.request, failure);
+    const isCommitted = this.#findAnswer(request, requestKey(request)) !== undefined;
+    if (reply.type === "error" || isCommitted) return reply;
+    return notStoredReply(reply.request, failure);
   }
 }
 
-function notStored(request: string, failure: string): Reply {
+function notStoredReply(request: string, failure: string): Reply {
   return { type: "error", request, reason: `Not stored: ${failure}` };
 }
 

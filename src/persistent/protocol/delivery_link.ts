@@ -26,28 +26,28 @@ export class DeliveryLink {
   readonly link: number;
   /** The member's session. */
   readonly session: string;
-  /** All messages up to this one have been sent or skipped. Invariant: `#sent >= #acknowledged`. */
-  #sent: number;
-  #acknowledged: number;
+  /** All messages up to this one have been sent or skipped. Never below `#acknowledgedUpTo`. */
+  #sentUpTo: number;
+  #acknowledgedUpTo: number;
   /** The pages in flight. A partly acknowledged page counts in full. */
-  readonly #inFlight: { readonly last: number; readonly bytes: number }[] = [];
+  readonly #inFlightPages: { readonly last: number; readonly bytes: number }[] = [];
   #inFlightBytes = 0;
   #missingUpTo: number | null = null;
 
   constructor(link: number, session: string, position: number) {
     this.link = link;
     this.session = session;
-    this.#sent = this.#acknowledged = position;
+    this.#sentUpTo = this.#acknowledgedUpTo = position;
   }
 
   /** All messages up to this one have been sent or skipped. */
   get sent(): number {
-    return this.#sent;
+    return this.#sentUpTo;
   }
 
   /** The number of messages in flight. */
   get inFlight(): number {
-    return this.#sent - this.#acknowledged;
+    return this.#sentUpTo - this.#acknowledgedUpTo;
   }
 
   /**
@@ -64,18 +64,18 @@ export class DeliveryLink {
    */
   next({ log, recent }: MessageSource, window: Window): readonly Message[] | null {
     this.#missingUpTo = null;
-    if (this.#sent >= recent.lastSeq) return null;
+    if (this.#sentUpTo >= recent.lastSeq) return null;
     const messages = window.messages - this.inFlight;
     const bytes = window.bytes - this.#inFlightBytes;
     if (messages <= 0 || bytes <= 0) {
       PERSISTENT_COVERAGE_POINTS.windowFull.hit();
       return null;
     }
-    let page = recent.after(this.#sent);
+    let page = recent.after(this.#sentUpTo);
     if (page === null) {
       PERSISTENT_COVERAGE_POINTS.readFromStore.hit();
-      page = log.read(this.#sent, window.messages, window.bytes);
-      this.#missingUpTo = missingUpTo(this.#sent + 1, page, log);
+      page = log.read(this.#sentUpTo, window.messages, window.bytes);
+      this.#missingUpTo = missingUpTo(this.#sentUpTo + 1, page, log);
       if (this.#missingUpTo !== null) return null;
     }
     // Members share pages, and each page is encoded once. So don't split a page that will fit the
@@ -94,17 +94,17 @@ export class DeliveryLink {
    */
   acknowledge(seq: number, lastSeq: number): boolean {
     if (seq > lastSeq) return false;
-    this.#sent = Math.max(this.#sent, seq);
-    this.#acknowledged = Math.max(this.#acknowledged, seq);
-    while (this.#inFlight.length > 0 && this.#inFlight[0]!.last <= seq) {
-      this.#inFlightBytes -= this.#inFlight.shift()!.bytes;
+    this.#sentUpTo = Math.max(this.#sentUpTo, seq);
+    this.#acknowledgedUpTo = Math.max(this.#acknowledgedUpTo, seq);
+    while (this.#inFlightPages.length > 0 && this.#inFlightPages[0]!.last <= seq) {
+      this.#inFlightBytes -= this.#inFlightPages.shift()!.bytes;
     }
     return true;
   }
 
   #send(page: readonly Message[], bytes: number): void {
-    this.#sent = page.at(-1)!.seq;
-    this.#inFlight.push({ last: this.#sent, bytes });
+    this.#sentUpTo = page.at(-1)!.seq;
+    this.#inFlightPages.push({ last: this.#sentUpTo, bytes });
     this.#inFlightBytes += bytes;
   }
 }

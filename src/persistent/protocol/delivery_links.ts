@@ -34,11 +34,11 @@ interface LateLink {
 export class DeliveryLinks {
   readonly #context: DeliveryLinksContext;
   /** The members by the IDs of their open connections. */
-  readonly #links = new Map<number, Member>();
+  readonly #membersByLink = new Map<number, Member>();
   /** Connections that are no longer needed, unless the batch fails. */
-  #late: LateLink[] = [];
+  #lateLinks: LateLink[] = [];
   #retryAt: Millis = Infinity;
-  #delivered = 0;
+  #deliveredCount = 0;
   /** The store name that was sent on the open connections. */
   #store: string;
 
@@ -54,12 +54,12 @@ export class DeliveryLinks {
 
   /** The number of acknowledged messages, counted once per member. */
   get delivered(): number {
-    return this.#delivered;
+    return this.#deliveredCount;
   }
 
   /** Returns the members that have an open connection. */
   members(): Iterable<Member> {
-    return this.#links.values();
+    return this.#membersByLink.values();
   }
 
   // --- connection events
@@ -69,24 +69,24 @@ export class DeliveryLinks {
     link: number,
     id: MemberId,
     session: string,
-    logged: number,
+    loggedUpTo: number,
     now: Millis,
     at?: Millis,
-    diverged?: LogPosition,
+    divergedEnd?: LogPosition,
   ): void {
     const { outbox, roster, presence, pushes, makeLink } = this.#context;
     const member = roster.get(id);
     if (member?.connecting === session) member.connecting = null;
     if (member === undefined || !isCurrentSession(member, session) || member.link !== null) {
       PERSISTENT_COVERAGE_POINTS.openedTooLate.hit();
-      this.#late.push({ link, id, session });
-    } else if (!this.#isConsistent(member, logged, presence.time(now), at, diverged)) {
+      this.#lateLinks.push({ link, id, session });
+    } else if (!this.#isConsistent(member, loggedUpTo, presence.time(now), at, divergedEnd)) {
       outbox.closeLink(link, "invalid");
       this.#retryLater(member, now);
     } else {
-      member.cursor = Math.max(member.cursor, logged);
+      member.cursor = Math.max(member.cursor, loggedUpTo);
       member.link = makeLink(link, session, member.cursor);
-      this.#links.set(link, member);
+      this.#membersByLink.set(link, member);
       pushes.wake(member);
       member.backoff.reset();
       presence.recordHeartbeat(member, presence.time(now));
@@ -99,29 +99,29 @@ export class DeliveryLinks {
    */
   #isConsistent(
     member: Member,
-    logged: number,
+    loggedUpTo: number,
     time: Millis,
     at: Millis | undefined,
-    diverged: LogPosition | undefined,
+    divergedEnd: LogPosition | undefined,
   ): boolean {
     const { recovery, pushes } = this.#context;
-    if (diverged !== undefined) {
-      recovery.checkLog(diverged, time);
+    if (divergedEnd !== undefined) {
+      recovery.checkLog(divergedEnd, time);
       return false;
     }
-    return member.dialedStore === this.#store && !recovery.checkLastMessage(logged, at, time) &&
-      logged <= pushes.lastSeq;
+    return member.dialedStore === this.#store && !recovery.checkLastMessage(loggedUpTo, at, time) &&
+      loggedUpTo <= pushes.lastSeq;
   }
 
   /** See {@linkcode Coordinator.linkFailed}. */
-  failed(id: MemberId, session: string, now: Millis, isGone: boolean): void {
+  failed(id: MemberId, session: string, now: Millis, hasExited: boolean): void {
     const { roster, presence } = this.#context;
     const member = roster.get(id);
     if (member === undefined || member.connecting !== session) return;
     member.connecting = null;
     if (!isCurrentSession(member, session)) return;
     presence.time(now);
-    member.hasExited = isGone;
+    member.hasExited = hasExited;
     presence.suspect(member);
     this.#retryLater(member, now);
   }
@@ -129,7 +129,7 @@ export class DeliveryLinks {
   /** See {@linkcode Coordinator.acknowledged}. */
   acknowledged(link: number, seq: number, now: Millis): void {
     const { presence, pushes } = this.#context;
-    const member = this.#links.get(link);
+    const member = this.#membersByLink.get(link);
     if (member === undefined) return; // Closed in the meantime.
     if (!member.link!.acknowledge(seq, pushes.lastSeq)) {
       this.reopen(member, "invalid", now);
@@ -138,7 +138,7 @@ export class DeliveryLinks {
     }
     // Acknowledgements from an old session don't apply to the current one.
     if (!isCurrentSession(member, member.link!.session)) return;
-    this.#delivered += Math.max(0, seq - member.cursor);
+    this.#deliveredCount += Math.max(0, seq - member.cursor);
     member.cursor = Math.max(member.cursor, seq);
     if (member.link!.sent < pushes.lastSeq) pushes.wake(member);
     presence.recordHeartbeat(member, presence.time(now));
@@ -146,10 +146,10 @@ export class DeliveryLinks {
 
   closed(link: number, now: Millis): void {
     const { presence } = this.#context;
-    const member = this.#links.get(link);
+    const member = this.#membersByLink.get(link);
     if (member === undefined) return; // The coordinator closed it.
     const { session } = member.link!;
-    this.#links.delete(link);
+    this.#membersByLink.delete(link);
     member.link = null;
     if (!isCurrentSession(member, session)) return;
     presence.time(now);
@@ -160,8 +160,8 @@ export class DeliveryLinks {
   // --- actions
 
   /** Closes a member's connection and schedules a reconnection. */
-  reopen(member: Member, why: LinkCloseReason, now: Millis): void {
-    this.#drop(member, why);
+  reopen(member: Member, reason: LinkCloseReason, now: Millis): void {
+    this.#drop(member, reason);
     this.#retryLater(member, now);
   }
 
@@ -179,20 +179,20 @@ export class DeliveryLinks {
    * Reconciles the connections with the committed store name, and with the members that the batch
    * changed or would have changed.
    */
-  reconcile(changed: Iterable<Member>, store: string, now: Millis): void {
-    for (const { link, id, session } of this.#late) {
+  reconcile(changedMembers: Iterable<Member>, store: string, now: Millis): void {
+    for (const { link, id, session } of this.#lateLinks) {
       const member = this.#context.roster.get(id);
-      const isOver = member === undefined || !isCurrentSession(member, session);
-      this.#context.outbox.closeLink(link, isOver ? endReason(member) : "invalid");
+      const hasSessionEnded = member === undefined || !isCurrentSession(member, session);
+      this.#context.outbox.closeLink(link, hasSessionEnded ? endReason(member) : "invalid");
     }
-    this.#late = [];
-    for (const member of changed) this.#reconcile(member);
+    this.#lateLinks = [];
+    for (const member of changedMembers) this.#reconcileMember(member);
     if (store === this.#store) return;
     this.#store = store;
-    for (const member of this.#links.values()) this.reopen(member, "invalid", now);
+    for (const member of this.#membersByLink.values()) this.reopen(member, "invalid", now);
   }
 
-  #reconcile(member: Member): void {
+  #reconcileMember(member: Member): void {
     const { record, link } = member;
     if (link !== null && !isCurrentSession(member, link.session)) {
       this.#drop(member, endReason(member));
@@ -230,10 +230,10 @@ export class DeliveryLinks {
     this.#context.outbox.connect(id, address, session, member.cursor, timeline);
   }
 
-  #drop(member: Member, why: LinkCloseReason): void {
+  #drop(member: Member, reason: LinkCloseReason): void {
     const { link } = member.link!;
-    this.#context.outbox.closeLink(link, why);
-    this.#links.delete(link);
+    this.#context.outbox.closeLink(link, reason);
+    this.#membersByLink.delete(link);
     member.link = null;
   }
 

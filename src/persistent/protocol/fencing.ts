@@ -15,18 +15,18 @@
 import { PERSISTENT_COVERAGE_POINTS } from "./coverage.ts";
 import { MAX_MEMBERS, type MemberId, type Reply, type Request } from "./messages.ts";
 
-/** Asks for a new token. */
+/** The empty token, which requests a new one. */
 const NO_TOKEN = "";
 
 /** Larger than the member limit, because non-members need tokens too, for example to `register`. */
-const TOKENS_KEPT = 4 * MAX_MEMBERS;
+const MAX_TOKENS = 4 * MAX_MEMBERS;
 
 /** The coordinator's side: the current token of each member. */
 export class FencingTokens {
   readonly #epoch: string;
   /** Ordered from oldest to newest. */
   readonly #tokens = new Map<MemberId, string>();
-  #issued = 0;
+  #issuedCount = 0;
 
   /** @param epoch Unique among all runs of all coordinators. */
   constructor(epoch: string) {
@@ -43,10 +43,10 @@ export class FencingTokens {
   }
 
   #issue(id: MemberId): string {
-    const token = `${this.#epoch}/${(++this.#issued).toString(36)}`;
+    const token = `${this.#epoch}/${(++this.#issuedCount).toString(36)}`;
     this.#tokens.delete(id);
     this.#tokens.set(id, token);
-    if (this.#tokens.size > TOKENS_KEPT) this.#tokens.delete(this.#tokens.keys().next().value!);
+    if (this.#tokens.size > MAX_TOKENS) this.#tokens.delete(this.#tokens.keys().next().value!);
     return token;
   }
 }

@@ -12,7 +12,7 @@ export interface CoordinatorLimits {
   /** How long answers are kept to deduplicate retries. Must be longer than any client retries. */
   readonly rememberMs: Millis;
   /**
-   * An online member is marked offline after it has been silent for td, but at least this long.
+   * An online member is marked offline after a silence of td or of this time, whichever is longer.
    * Until then its messages aren't pruned, since its machine may be asleep or the network down.
    */
   readonly giveUpMs: Millis;
@@ -27,7 +27,6 @@ export interface CoordinatorLimits {
   readonly keptMessages: number;
 }
 
-/** The defaults. */
 export const COORDINATOR_LIMITS: CoordinatorLimits = {
   heartbeatMs: 1000,
   rememberMs: 300_000,

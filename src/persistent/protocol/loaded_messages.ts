@@ -6,16 +6,15 @@
 import type { Message } from "./messages.ts";
 import { type Page, splitIntoPages } from "./recent_messages.ts";
 
-/** A page has at most this many messages. */
-const PAGE_MESSAGES = 256;
+const MAX_PAGE_MESSAGES = 256;
 
 /** The size of one read: a full window. */
 export const LOAD_MESSAGES = 4096;
 export const LOAD_BYTES = 1024 * 1024;
 
 /** The cache's capacity: several reads. */
-const KEPT_PAGES = 128;
-const KEPT_BYTES = 8 * 1024 * 1024;
+const MAX_CACHED_PAGES = 128;
+const MAX_CACHED_BYTES = 8 * 1024 * 1024;
 
 export class LoadedMessages {
   /** In the order in which they were read. */
@@ -29,13 +28,13 @@ export class LoadedMessages {
     for (
       const page of splitIntoPages(
         takeMessages(messages, 0, LOAD_MESSAGES, LOAD_BYTES),
-        PAGE_MESSAGES,
+        MAX_PAGE_MESSAGES,
       )
     ) {
       this.#pages.push(page);
       this.#bytes += page.bytes;
     }
-    while (this.#pages.length > KEPT_PAGES || this.#bytes > KEPT_BYTES) {
+    while (this.#pages.length > MAX_CACHED_PAGES || this.#bytes > MAX_CACHED_BYTES) {
       this.#bytes -= this.#pages.shift()!.bytes;
     }
   }
@@ -50,9 +49,9 @@ export class LoadedMessages {
     );
     if (page === undefined) return null;
     const { messages, bytes } = page;
-    const isWhole = messages[0]!.seq === seq + 1 && messages.length <= maxMessages &&
+    const isWholePage = messages[0]!.seq === seq + 1 && messages.length <= maxMessages &&
       bytes <= maxBytes;
-    return isWhole ? messages : takeMessages(messages, seq, maxMessages, maxBytes);
+    return isWholePage ? messages : takeMessages(messages, seq, maxMessages, maxBytes);
   }
 }
 

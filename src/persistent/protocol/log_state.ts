@@ -82,10 +82,7 @@ export const NO_UPDATE: LogUpdate = { markers: [], gaps: [] };
 export interface Offer extends Timeline {
   readonly id: MemberId;
   readonly after: number;
-  /**
-   * The request being granted, which told the coordinator where the log ends. Null within a
-   * session.
-   */
+  /** The request being granted, which included the end of the log. Null within a session. */
   readonly granted: "register" | "reconnect" | null;
 }
 
@@ -135,32 +132,33 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
   const position = logEndPosition(state);
   const relation: Relation = position ? relate(position, offer) : { type: "unrelated" };
   if (relation.type === "diverged") return null;
-  const kept = relation.type === "same"
+  const agreedUpTo = relation.type === "same"
     ? state.logged
     : relation.type === "restored"
     ? relation.kept
     : 0;
-  const gaps = findGaps(state, offer, relation, kept);
+  const gaps = findGaps(state, offer, relation, agreedUpTo);
   const markers: LogMarker[] = gaps.filter((gap) =>
     gap.type === "restored" || gap.type === "deleted"
   );
   if (relation.type === "unrelated" && state.store !== null) markers.push({ type: "replaced" });
 
   const { store, id, after } = offer;
-  const isNewSection = relation.type !== "same" || !state.isMember || after > kept;
-  if (isNewSection) markers.push({ type: "store", store, after: Math.max(after, kept), id });
+  const isNewSection = relation.type !== "same" || !state.isMember || after > agreedUpTo;
+  if (isNewSection) markers.push({ type: "store", store, after: Math.max(after, agreedUpTo), id });
 
-  const before = isNewSection ? [] : state.epochs ?? [];
+  const previousEpochs = isNewSection ? [] : state.epochs ?? [];
   // A log without epochs may have diverged unnoticed, unless the coordinator has checked its end.
-  const isVerified = before.length > 0 || isNewSection || offer.granted !== null || after === kept;
+  const isVerified = previousEpochs.length > 0 || isNewSection || offer.granted !== null ||
+    after === agreedUpTo;
   const epochs = offer.history?.epochs ?? [];
-  if (isVerified && epochs.at(-1)?.id !== before.at(-1)?.id) {
+  if (isVerified && epochs.at(-1)?.id !== previousEpochs.at(-1)?.id) {
     markers.push({ type: "epochs", epochs });
   }
-  return { markers, gaps, kept };
+  return { markers, gaps, kept: agreedUpTo };
 }
 
-function findGaps(state: LogState, offer: Offer, relation: Relation, kept: number): Gap[] {
+function findGaps(state: LogState, offer: Offer, relation: Relation, agreedUpTo: number): Gap[] {
   const { after, granted, history } = offer;
   const gaps: Gap[] = relation.type === "restored"
     ? relation.losses.map((loss) => ({ type: "restored", ...loss }))
@@ -178,7 +176,7 @@ function findGaps(state: LogState, offer: Offer, relation: Relation, kept: numbe
   if (relation.type === "unrelated") return [{ type: "other store" }];
 
   const deletions = isNewMember ? [] : history?.deletions.toSorted((a, b) => a.first - b.first);
-  let first = kept + 1;
+  let first = agreedUpTo + 1;
   for (const deletion of deletions ?? []) {
     const last = Math.min(deletion.last, after);
     if (last < Math.max(first, deletion.first)) continue;

@@ -29,8 +29,8 @@ export class MembershipRules {
   readonly #tdMs: Millis;
   readonly #log: MessageLog;
   readonly #roster: Roster;
-  readonly #cursorAfterReturn: typeof cursorAfterReturn;
-  readonly #ages: Pick<MessageLog, "firstSince">;
+  readonly #cursorAfterReconnect: typeof cursorAfterReturn;
+  readonly #ageIndex: Pick<MessageLog, "firstSince">;
   readonly #presence: Presence;
   readonly #recovery: Recovery;
 
@@ -38,18 +38,18 @@ export class MembershipRules {
     tdMs: Millis,
     log: MessageLog,
     roster: Roster,
-    rule: typeof cursorAfterReturn,
-    ages: Pick<MessageLog, "firstSince">,
+    cursorAfterReconnect: typeof cursorAfterReturn,
+    ageIndex: Pick<MessageLog, "firstSince">,
     presence: Presence,
     recovery: Recovery,
   ) {
     this.#recovery = recovery;
     this.#presence = presence;
-    this.#ages = ages;
+    this.#ageIndex = ageIndex;
     this.#tdMs = Math.floor(tdMs);
     this.#log = log;
     this.#roster = roster;
-    this.#cursorAfterReturn = rule;
+    this.#cursorAfterReconnect = cursorAfterReconnect;
   }
 
   /**
@@ -173,9 +173,9 @@ export class MembershipRules {
   /** Starts a session that receives the messages after `cursor`. */
   #startSession(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
     const { id, address, request: session } = request;
-    const before = this.#roster.get(id)?.record;
+    const previousRecord = this.#roster.get(id)?.record;
     this.#roster.startSession(
-      { ...before, id, address, state: "online", session, cursor, offlineSince: null },
+      { ...previousRecord, id, address, state: "online", session, cursor, offlineSince: null },
       now,
     );
     return cursor;
@@ -184,7 +184,7 @@ export class MembershipRules {
   #resumeCursor(member: Member, arrival: Millis): number {
     const { cursor } = member;
     const since = this.#offlineSince(member, arrival);
-    return this.#cursorAfterReturn({ cursor, since, arrival, tdMs: this.#tdMs }, this.#ages);
+    return this.#cursorAfterReconnect({ cursor, since, arrival, tdMs: this.#tdMs }, this.#ageIndex);
   }
 
   /**
@@ -203,10 +203,10 @@ function refuseSecondProcess(
   liveMember: Member,
   { id, address, takeOver }: RegisterRequest | ReconnectRequest,
 ): Refusal | null {
-  const { address: other } = liveMember.record!;
-  if (takeOver || isSameAddress(address, other)) return null;
+  const { address: liveAddress } = liveMember.record!;
+  if (takeOver || isSameAddress(address, liveAddress)) return null;
   PERSISTENT_COVERAGE_POINTS.takeOverRefused.hit();
-  return { reason: `${id} is already online ${describeLocation(other)}`, standing: "online" };
+  return { reason: `${id} is already online ${describeLocation(liveAddress)}`, standing: "online" };
 }
 
 /**
@@ -220,6 +220,6 @@ function refuseWithoutSession({ id, record }: Member, type: "disconnect" | "dere
   };
 }
 
-function isSameAddress(one: Address, other: Address): boolean {
-  return one.host === other.host && one.port === other.port;
+function isSameAddress(a: Address, b: Address): boolean {
+  return a.host === b.host && a.port === b.port;
 }

@@ -19,24 +19,24 @@ export class MemoryMessageLog implements MessageLog {
   history: StoreHistory = EMPTY_HISTORY;
   /** If not null, commits fail with this reason. */
   failure: string | null = null;
-  /** Consecutive messages, starting at sequence number `#first`. */
+  /** Consecutive messages, starting at sequence number `#firstSeq`. */
   #messages: Message[] = [];
-  #first = 1;
+  #firstSeq = 1;
   #lastAt: Millis = 0;
   #answers = new Map<string, Answer>();
   #members = new Map<MemberId, MemberRecord>();
   /** The undo log of the open batch, applied in reverse order. */
-  #undo: (() => void)[] = [];
-  /** Pruned when the batch is committed. */
+  #undoLog: (() => void)[] = [];
+  /** The range to prune when the batch is committed. */
   #pruneUpTo = 0;
-  #answersBefore: Millis = 0;
+  #pruneAnswersBefore: Millis = 0;
 
   constructor(store: string) {
     this.store = store;
   }
 
   get lastSeq(): number {
-    return this.#first + this.#messages.length - 1;
+    return this.#firstSeq + this.#messages.length - 1;
   }
 
   get lastAt(): Millis {
@@ -44,25 +44,25 @@ export class MemoryMessageLog implements MessageLog {
   }
 
   saveHistory(store: string, history: StoreHistory): void {
-    const before = { store: this.store, history: this.history };
-    this.#undo.push(() => Object.assign(this, before));
+    const previous = { store: this.store, history: this.history };
+    this.#undoLog.push(() => Object.assign(this, previous));
     this.store = store;
     this.history = history;
   }
 
   append(message: Message, request: string): void {
-    const before = this.#lastAt;
+    const previous = this.#lastAt;
     this.#messages.push(message);
     this.#lastAt = message.at;
-    this.#undo.push(() => {
+    this.#undoLog.push(() => {
       this.#messages.pop();
-      this.#lastAt = before;
+      this.#lastAt = previous;
     });
     this.remember(request, message.seq, message.at);
   }
 
   remember(request: string, seq: number, at: Millis): void {
-    set(this.#answers, request, { seq, at }, this.#undo);
+    setWithUndo(this.#answers, request, { seq, at }, this.#undoLog);
   }
 
   seqOfRequest(request: string): number | undefined {
@@ -70,15 +70,15 @@ export class MemoryMessageLog implements MessageLog {
   }
 
   read(after: number, maxMessages: number, maxBytes: number): Message[] {
-    const begin = Math.max(0, after + 1 - this.#first);
-    let end = begin;
+    const start = Math.max(0, after + 1 - this.#firstSeq);
+    let end = start;
     let bytes = 0;
-    while (end < this.#messages.length && end - begin < Math.max(1, maxMessages)) {
+    while (end < this.#messages.length && end - start < Math.max(1, maxMessages)) {
       bytes += this.#messages[end]!.payload.length;
-      if (bytes > maxBytes && end > begin) break;
+      if (bytes > maxBytes && end > start) break;
       end++;
     }
-    return this.#messages.slice(begin, end);
+    return this.#messages.slice(start, end);
   }
 
   firstSince(at: Millis): number {
@@ -89,7 +89,7 @@ export class MemoryMessageLog implements MessageLog {
       if (this.#messages[middle]!.at >= at) high = middle;
       else low = middle + 1;
     }
-    return this.#first + low;
+    return this.#firstSeq + low;
   }
 
   members(): Iterable<MemberRecord> {
@@ -97,16 +97,16 @@ export class MemoryMessageLog implements MessageLog {
   }
 
   saveMember(record: MemberRecord): void {
-    set(this.#members, record.id, record, this.#undo);
+    setWithUndo(this.#members, record.id, record, this.#undoLog);
   }
 
   removeMember(id: MemberId): void {
-    set(this.#members, id, undefined, this.#undo);
+    setWithUndo(this.#members, id, undefined, this.#undoLog);
   }
 
   prune(upTo: number, answersBefore: Millis): void {
     this.#pruneUpTo = Math.min(upTo, this.lastSeq);
-    this.#answersBefore = answersBefore;
+    this.#pruneAnswersBefore = answersBefore;
   }
 
   commit(): void {
@@ -114,7 +114,7 @@ export class MemoryMessageLog implements MessageLog {
       this.rollBack();
       throw new Error(this.failure);
     }
-    this.#undo = [];
+    this.#undoLog = [];
     this.#prune();
   }
 
@@ -123,38 +123,43 @@ export class MemoryMessageLog implements MessageLog {
     this.store = other.store;
     this.history = other.history;
     this.#messages = [...other.#messages];
-    this.#first = other.#first;
+    this.#firstSeq = other.#firstSeq;
     this.#lastAt = other.#lastAt;
     this.#answers = new Map(other.#answers);
     this.#members = new Map(other.#members);
-    this.#pruneUpTo = this.#answersBefore = 0;
+    this.#pruneUpTo = this.#pruneAnswersBefore = 0;
   }
 
   /** Drops the open batch. */
   rollBack(): void {
-    for (const undo of this.#undo.reverse()) undo();
-    this.#undo = [];
-    this.#pruneUpTo = this.#answersBefore = 0;
+    for (const undo of this.#undoLog.reverse()) undo();
+    this.#undoLog = [];
+    this.#pruneUpTo = this.#pruneAnswersBefore = 0;
   }
 
   #prune(): void {
-    const gone = this.#pruneUpTo + 1 - this.#first;
-    if (gone > 0) {
-      this.#messages.splice(0, gone);
-      this.#first += gone;
+    const prunedCount = this.#pruneUpTo + 1 - this.#firstSeq;
+    if (prunedCount > 0) {
+      this.#messages.splice(0, prunedCount);
+      this.#firstSeq += prunedCount;
     }
-    if (this.#answersBefore === 0) return;
+    if (this.#pruneAnswersBefore === 0) return;
     for (const [request, { at }] of this.#answers) {
-      if (at < this.#answersBefore) this.#answers.delete(request);
+      if (at < this.#pruneAnswersBefore) this.#answers.delete(request);
     }
-    this.#answersBefore = 0;
+    this.#pruneAnswersBefore = 0;
   }
 }
 
 /** Sets or removes the value of a key, and records how to undo that. */
-function set<K, V>(map: Map<K, V>, key: K, value: V | undefined, undo: (() => void)[]): void {
-  const before = map.get(key);
-  undo.push(() => before === undefined ? map.delete(key) : map.set(key, before));
+function setWithUndo<K, V>(
+  map: Map<K, V>,
+  key: K,
+  value: V | undefined,
+  undo: (() => void)[],
+): void {
+  const previous = map.get(key);
+  undo.push(() => previous === undefined ? map.delete(key) : map.set(key, previous));
   if (value === undefined) map.delete(key);
   else map.set(key, value);
 }

@@ -128,5 +128,5 @@ export interface CoordinatorOutbox {
    */
   deliver(link: number, messages: readonly Message[]): void;
   /** Sends the reason and closes the connection. The host need not call `linkClosed`. */
-  closeLink(link: number, why: LinkCloseReason): void;
+  closeLink(link: number, reason: LinkCloseReason): void;
 }

@@ -38,7 +38,7 @@ export const ACKNOWLEDGEMENTS = ["memory", "majority", "disk"] as const;
 export type MemberId = string;
 
 /** The fields common to all requests. */
-interface RequestHead {
+interface RequestBase {
   /**
    * An idempotency key of 1 to `MAX_REQUEST` characters, chosen by the client and unique among the
    * member's requests. A retry reuses it, so that the request is executed only once.
@@ -54,7 +54,7 @@ interface RequestHead {
 }
 
 /** Starts a session that delivers messages to an address. The request ID becomes the session ID. */
-interface SessionRequest extends RequestHead {
+interface SessionRequest extends RequestBase {
   readonly address: Address;
   /** Whether the request may replace a live process with the same ID. */
   readonly takeOver: boolean;
@@ -63,7 +63,7 @@ interface SessionRequest extends RequestHead {
 }
 
 /** A request within a session. */
-interface RequestInSession extends RequestHead {
+interface RequestInSession extends RequestBase {
   /**
    * The request is refused if another session has started since. If this field is omitted, only
    * `msend` is allowed while the member has a live process.
@@ -102,7 +102,7 @@ export interface MsendRequest extends RequestInSession {
  * Continues the session at another address. Unlike with `reconnect`, the td rule doesn't apply,
  * because the process has stayed online.
  */
-export interface MoveRequest extends RequestHead {
+export interface MoveRequest extends RequestBase {
   readonly type: "move";
   readonly session: string;
   readonly address: Address;
@@ -150,7 +150,7 @@ export interface ErrorReply {
   readonly reason: string;
   /** Identifies the error for programs. Only `no_leader` is defined; clients accept unknown codes. */
   readonly code?: string | undefined;
-  /** Omitted if it is unrelated to the reason. */
+  /** The requester's membership status, if relevant. The name is part of the wire format. */
   readonly standing?: MemberStatus;
   /** The fencing token to retry with, if the request didn't have the current one. */
   readonly token?: string | undefined;

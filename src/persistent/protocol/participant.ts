@@ -100,7 +100,7 @@ export class Participant {
   /** The state to return to if the pending command is refused. */
   #previousState: ParticipantState;
   /** The ID of the pending request. Any number of `msend` requests may also be pending. */
-  #pending: string | null = null;
+  #pendingRequest: string | null = null;
   /**
    * The ID of the request that started the session, granted or pending. Null before the first
    * session.
@@ -112,23 +112,23 @@ export class Participant {
   #addresses: Address[] = [];
   /**
    * The log state including everything passed to the host, synced or not. Its end is never below
-   * `#logged`.
+   * `#syncedUpTo`.
    */
-  #log: LogState;
+  #logState: LogState;
   /** The log is on disk up to this message. */
-  #logged = 0;
+  #syncedUpTo = 0;
   /**
    * The log's position when the current session started. Null until a coordinator has confirmed it.
    */
   #sessionStart: number | null = null;
   /** Counts the state changes that can make a `status` reply stale. */
-  #changes = 0;
+  #stateVersion = 0;
   #link: number | null = null;
   /** Whether the coordinator's latest `open` was for a different session. */
   #hasSessionMismatch = false;
   /** Whether another process has taken over, and this one hasn't been online since. */
   #isReplaced = false;
-  #acknowledged = -1;
+  #acknowledgedUpTo = -1;
   #acknowledgeAt: Millis = Infinity;
 
   /** @param heartbeatMs How often to send a heartbeat when there is nothing to acknowledge. */
@@ -136,15 +136,15 @@ export class Participant {
     this.#heartbeatMs = heartbeatMs;
     this.#id = id;
     this.#state = this.#previousState = "unregistered";
-    this.#log = log;
+    this.#logState = log;
     this.resetFromLog(log);
   }
 
   /** Initializes the state from the log. Called again if another process has used the log since. */
   resetFromLog(log: LogState): void {
     this.#state = this.#previousState = log.isMember ? "offline" : "unregistered";
-    this.#log = log;
-    this.#logged = log.logged;
+    this.#logState = log;
+    this.#syncedUpTo = log.logged;
   }
 
   /** The local state, which may differ from the coordinator's view. */
@@ -187,13 +187,13 @@ export class Participant {
 
   /** Returns the reason why a command isn't allowed in the current state, or null if it is. */
   refusal(command: CommandName): string | null {
-    const row = COMMAND_TABLE[this.#state][command];
-    if ("refused" in row && this.#state === "unregistered" && this.#log.store === null) {
+    const effect = COMMAND_TABLE[this.#state][command];
+    if ("refused" in effect && this.#state === "unregistered" && this.#logState.store === null) {
       // The coordinator may have a member with this ID that uses another log.
       return "This log doesn't belong to a member yet: join first";
     }
-    if ("queues" in row) return `${this.#id} is offline: join first`;
-    return "refused" in row ? `${this.#id} is ${row.refused}` : null;
+    if ("queues" in effect) return `${this.#id} is offline: join first`;
+    return "refused" in effect ? `${this.#id} is ${effect.refused}` : null;
   }
 
   /**
@@ -203,26 +203,33 @@ export class Participant {
    * @throws {BrokenInvariant} If the command isn't allowed.
    */
   command(command: Command, request: string): Exclude<Request, MoveRequest> {
-    const row = COMMAND_TABLE[this.#state][command.type];
-    assert("waits" in row && !row.queues, "the command is allowed in this state");
-    const head = { request, id: this.#id };
+    const effect = COMMAND_TABLE[this.#state][command.type];
+    assert("waits" in effect && !effect.queues, "the command is allowed in this state");
+    const baseFields = { request, id: this.#id };
     if (command.type === "msend") {
       const { payload, queued } = command;
-      const msend = { type: "msend", ...head, ...this.#inSession(), payload } as const;
+      const msend = { type: "msend", ...baseFields, ...this.#sessionField(), payload } as const;
       return queued === undefined ? msend : { ...msend, request: queued, queued: true };
     }
     this.#previousState = this.#state;
-    this.#changes++;
-    this.#state = row.waits;
-    this.#pending = request;
-    if (!("address" in command)) return { type: command.type, ...head, ...this.#inSession() };
+    this.#stateVersion++;
+    this.#state = effect.waits;
+    this.#pendingRequest = request;
+    if (!("address" in command)) {
+      return { type: command.type, ...baseFields, ...this.#sessionField() };
+    }
     this.#previousSession = this.#session;
     this.#session = request;
     const { type, address, takeOver } = command;
     this.#addresses = [address];
     this.#sessionStart = null;
-    const position = logEndPosition(this.#log);
-    const fields = { ...head, address, takeOver, ...(position === undefined ? {} : { position }) };
+    const position = logEndPosition(this.#logState);
+    const fields = {
+      ...baseFields,
+      address,
+      takeOver,
+      ...(position === undefined ? {} : { position }),
+    };
     if (type === "register") return { type, ...fields, unlessWaiting: true };
     return { type: "reconnect", ...fields };
   }
@@ -230,32 +237,32 @@ export class Participant {
   /** Handles a reply. */
   answered(reply: Reply): LogUpdate {
     let update = NO_UPDATE;
-    if (reply.request === this.#pending) {
-      if (reply.type === "ok") update = this.#granted(reply);
-      this.#pending = null;
+    if (reply.request === this.#pendingRequest) {
+      if (reply.type === "ok") update = this.#handleGrant(reply);
+      this.#pendingRequest = null;
       if (reply.type === "error" && this.#session === reply.request) {
         this.#session = this.#previousSession;
       }
-      this.#enter(reply.type === "ok" ? OK_TABLE[this.#state]! : this.#previousState);
+      this.#enterState(reply.type === "ok" ? OK_TABLE[this.#state]! : this.#previousState);
     }
-    if (reply.type === "error" && this.#pending === null) this.#adopt(reply.standing);
+    if (reply.type === "error" && this.#pendingRequest === null) this.#adoptStatus(reply.standing);
     return update;
   }
 
-  #granted({ store, history, seq: after }: OkReply): LogUpdate {
+  #handleGrant({ store, history, seq: after }: OkReply): LogUpdate {
     if (this.#state === "deregistering") {
-      if (!this.#log.isMember) return NO_UPDATE;
+      if (!this.#logState.isMember) return NO_UPDATE;
       const marker = { type: "deregistered" } as const;
-      this.#log = applyMarker(this.#log, marker);
+      this.#logState = applyMarker(this.#logState, marker);
       return { markers: [marker], gaps: [] };
     }
     // If the delivery connection opened before the reply arrived, its information is more recent.
-    if (this.#starting === null || this.#sessionStart !== null) return NO_UPDATE;
+    if (this.#pendingSessionType === null || this.#sessionStart !== null) return NO_UPDATE;
     return this.#continueLog({ store, history, after }) ?? NO_UPDATE;
   }
 
   /** The type of the pending request, if it starts a session. */
-  get #starting(): Offer["granted"] {
+  get #pendingSessionType(): Offer["granted"] {
     if (this.#state === "registering") return "register";
     return this.#state === "reconnecting" ? "reconnect" : null;
   }
@@ -265,26 +272,26 @@ export class Participant {
    * from that store.
    */
   #continueLog({ store, history, after }: Omit<Offer, "id" | "granted">): LogUpdate | null {
-    const granted = this.#sessionStart === null ? this.#starting : null;
-    const next = continueLog(this.#log, { store, history, after, id: this.#id, granted });
-    if (next === null) return null;
-    this.#log = next.markers.reduce(applyMarker, this.#log);
+    const granted = this.#sessionStart === null ? this.#pendingSessionType : null;
+    const result = continueLog(this.#logState, { store, history, after, id: this.#id, granted });
+    if (result === null) return null;
+    this.#logState = result.markers.reduce(applyMarker, this.#logState);
     // Messages up to `after` won't be redelivered, even if they are still being written.
-    this.#logged = Math.max(after, Math.min(this.#logged, next.kept));
-    this.#sessionStart ??= this.#log.logged;
-    return { markers: next.markers, gaps: next.gaps };
+    this.#syncedUpTo = Math.max(after, Math.min(this.#syncedUpTo, result.kept));
+    this.#sessionStart ??= this.#logState.logged;
+    return { markers: result.markers, gaps: result.gaps };
   }
 
   /** Handles a request that timed out. It may or may not have been executed. */
   unanswered(request: string): void {
-    if (request !== this.#pending) return;
-    this.#pending = null;
-    this.#enter(this.#previousState);
+    if (request !== this.#pendingRequest) return;
+    this.#pendingRequest = null;
+    this.#enterState(this.#previousState);
   }
 
   /** A counter that increases with every state change. */
   get changes(): number {
-    return this.#changes;
+    return this.#stateVersion;
   }
 
   /** Returns this process's status, given the member's entry in the coordinator's status. */
@@ -292,9 +299,9 @@ export class Participant {
     member: { readonly state: "online" | "offline"; readonly address: Address } | undefined,
   ): MemberStatus {
     if (member?.state !== "online") return member?.state ?? "unknown";
-    const isElsewhere = this.#addresses.length > 0 &&
+    const isAtOtherAddress = this.#addresses.length > 0 &&
       !this.#addresses.some((address) => matchesAddress(address, member.address));
-    return isElsewhere ? "replaced" : "online";
+    return isAtOtherAddress ? "replaced" : "online";
   }
 
   /**
@@ -302,46 +309,47 @@ export class Participant {
    * connecting. Returns null if the coordinator already has the address. If the request is refused,
    * the host passes the reply's `standing` to `applyStatus`.
    *
-   * @param known The address in the coordinator's status.
+   * @param coordinatorView The address in the coordinator's status.
    * @param request The ID for the new request.
    */
-  move(address: Address, known: Address, request: string): MoveRequest | null {
+  move(address: Address, coordinatorView: Address, request: string): MoveRequest | null {
     const isSame = ({ host, port }: Address) => host === address.host && port === address.port;
-    if (this.#state !== "online" || isSame(known)) return null;
+    if (this.#state !== "online" || isSame(coordinatorView)) return null;
     if (!this.#addresses.some(isSame)) this.#addresses.push(address);
     return { type: "move", request, id: this.#id, session: this.#session!, address };
   }
 
   /**
-   * Applies the coordinator's view of this member. Ignored if `changes` has increased since the
-   * status was requested.
+   * Applies the coordinator's view of this member. Ignored if `stateVersion` has increased since
+   * the status was requested.
    */
-  applyStatus(standing: MemberStatus, changes: number): void {
+  applyStatus(status: MemberStatus, stateVersion: number): void {
     const isSettled = this.#state === "online" || this.#state === "offline";
-    if (!isSettled || changes !== this.#changes) return;
-    this.#adopt(standing === "online" && this.#hasSessionMismatch ? "replaced" : standing);
+    if (!isSettled || stateVersion !== this.#stateVersion) return;
+    this.#adoptStatus(status === "online" && this.#hasSessionMismatch ? "replaced" : status);
   }
 
   /**
-   * The session is omitted while it is unknown. It may belong to an earlier process or to another
-   * live one, and the coordinator decides which.
+   * Returns a request's `session` field. The field is omitted while this process has no session:
+   * the current one may belong to an earlier process or to another live one, and the coordinator
+   * decides which.
    */
-  #inSession(): { session?: string } {
+  #sessionField(): { session?: string } {
     return this.#session === null ? {} : { session: this.#session };
   }
 
   /** The coordinator's view overrides the local state. */
-  #adopt(standing: MemberStatus | undefined): void {
+  #adoptStatus(standing: MemberStatus | undefined): void {
     const previousState = this.#state;
-    if (standing === "unknown") this.#enter("unregistered");
-    if (standing === "replaced") this.#enter("offline");
+    if (standing === "unknown") this.#enterState("unregistered");
+    if (standing === "replaced") this.#enterState("offline");
     this.#isReplaced ||= standing === "replaced";
-    if (standing === "offline" && this.#state === "online") this.#enter("offline");
+    if (standing === "offline" && this.#state === "online") this.#enterState("offline");
     if (this.#state !== previousState) PERSISTENT_COVERAGE_POINTS.stateCorrected.hit();
   }
 
-  #enter(state: ParticipantState): void {
-    this.#changes++;
+  #enterState(state: ParticipantState): void {
+    this.#stateVersion++;
     this.#state = state;
     if (state === "online") this.#isReplaced = false;
     if (!this.isListening) this.#link = null;
@@ -361,13 +369,13 @@ export class Participant {
     }
     this.#hasSessionMismatch = false;
     const update = this.#continueLog({ store, history, after });
-    if (update === null) return { type: "diverged", position: logEndPosition(this.#log)! };
+    if (update === null) return { type: "diverged", position: logEndPosition(this.#logState)! };
     const replaces = this.#link;
     if (replaces !== null) PERSISTENT_COVERAGE_POINTS.linkReplaced.hit();
     this.#link = link;
-    this.#acknowledged = this.#logged;
+    this.#acknowledgedUpTo = this.#syncedUpTo;
     this.#acknowledgeAt = now + this.#heartbeatMs;
-    return { type: "opened", logged: this.#logged, update, replaces };
+    return { type: "opened", logged: this.#syncedUpTo, update, replaces };
   }
 
   /**
@@ -377,37 +385,37 @@ export class Participant {
   deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     if (link !== this.#link) return [];
     const first = messages[0]!.seq;
-    const received = this.#log.logged;
-    if (first > received + 1) return null;
-    const fresh = messages.slice(received + 1 - first);
-    if (fresh.length < messages.length) PERSISTENT_COVERAGE_POINTS.repeatedDropped.hit();
-    const last = fresh.at(-1);
-    if (last !== undefined) this.#log = { ...this.#log, logged: last.seq, at: last.at };
-    return fresh;
+    const receivedUpTo = this.#logState.logged;
+    if (first > receivedUpTo + 1) return null;
+    const newMessages = messages.slice(receivedUpTo + 1 - first);
+    if (newMessages.length < messages.length) PERSISTENT_COVERAGE_POINTS.repeatedDropped.hit();
+    const last = newMessages.at(-1);
+    if (last !== undefined) this.#logState = { ...this.#logState, logged: last.seq, at: last.at };
+    return newMessages;
   }
 
   /** Records that all messages up to `seq` are on disk. */
   logged(seq: number): void {
-    if (seq > this.#log.logged) return; // From the previous store.
-    this.#logged = Math.max(this.#logged, seq);
+    if (seq > this.#logState.logged) return; // The message is from the previous store.
+    this.#syncedUpTo = Math.max(this.#syncedUpTo, seq);
   }
 
   /** Returns the acknowledgement to send now and marks it as sent. Returns null if none is due. */
   acknowledgement(now: Millis): { readonly link: number; readonly seq: number } | null {
     if (this.#link === null) return null;
-    if (this.#logged === this.#acknowledged && now < this.#acknowledgeAt) return null;
-    this.#acknowledged = this.#logged;
+    if (this.#syncedUpTo === this.#acknowledgedUpTo && now < this.#acknowledgeAt) return null;
+    this.#acknowledgedUpTo = this.#syncedUpTo;
     this.#acknowledgeAt = now + this.#heartbeatMs;
-    return { link: this.#link, seq: this.#logged };
+    return { link: this.#link, seq: this.#syncedUpTo };
   }
 
-  /** Handles a closed delivery connection. `why` is the coordinator's reason, if it gave one. */
-  linkClosed(link: number, why: LinkCloseReason | null): void {
+  /** Handles a closed delivery connection. `reason` is the coordinator's, if it gave one. */
+  linkClosed(link: number, reason: LinkCloseReason | null): void {
     if (link !== this.#link) return;
     this.#link = null;
-    const isOver = why === "replaced" || why === "left";
-    if (isOver && this.#state === "online") this.#enter("offline");
-    this.#isReplaced ||= why === "replaced" && this.#state === "offline";
+    const hasSessionEnded = reason === "replaced" || reason === "left";
+    if (hasSessionEnded && this.#state === "online") this.#enterState("offline");
+    this.#isReplaced ||= reason === "replaced" && this.#state === "offline";
   }
 }
 

@@ -40,47 +40,49 @@ export type CommandRow = Readonly<
   >
 >;
 
-const refused = (reason: string) => ({ refused: reason });
-const waits = (state: ParticipantState) => ({ waits: state });
+const refuse = (reason: string) => ({ refused: reason });
+const waitIn = (state: ParticipantState) => ({ waits: state });
 
-const NO_MEMBER = refused("not registered: join first");
-const DEREGISTERED = refused("deregistered: join first");
+const NOT_REGISTERED = refuse("not registered: join first");
+const DEREGISTERED = refuse("deregistered: join first");
 /** `join` tries to reconnect first, and registers if the coordinator doesn't know the member. */
-const JOINS = waits("reconnecting");
-const BUSY: CommandRow = forAllCommands(refused("still waiting for the answer to another command"));
+const JOIN_EFFECT = waitIn("reconnecting");
+const BUSY_ROW: CommandRow = forAllCommands(
+  refuse("still waiting for the answer to another command"),
+);
 
 export const COMMAND_TABLE: Readonly<Record<ParticipantState, CommandRow>> = {
   unregistered: {
-    join: JOINS,
-    register: waits("registering"),
-    deregister: NO_MEMBER,
-    disconnect: NO_MEMBER,
-    reconnect: NO_MEMBER,
-    msend: NO_MEMBER,
+    join: JOIN_EFFECT,
+    register: waitIn("registering"),
+    deregister: NOT_REGISTERED,
+    disconnect: NOT_REGISTERED,
+    reconnect: NOT_REGISTERED,
+    msend: NOT_REGISTERED,
   },
-  registering: BUSY,
+  registering: BUSY_ROW,
   online: {
-    join: refused("already online"),
-    register: refused("already registered: deregister first"),
-    deregister: waits("deregistering"),
-    disconnect: waits("disconnecting"),
-    reconnect: refused("already online: disconnect first"),
-    msend: waits("online"),
+    join: refuse("already online"),
+    register: refuse("already registered: deregister first"),
+    deregister: waitIn("deregistering"),
+    disconnect: waitIn("disconnecting"),
+    reconnect: refuse("already online: disconnect first"),
+    msend: waitIn("online"),
   },
-  disconnecting: BUSY,
+  disconnecting: BUSY_ROW,
   offline: {
-    join: JOINS,
-    register: waits("registering"),
-    deregister: waits("deregistering"),
-    disconnect: refused("already offline"),
-    reconnect: waits("reconnecting"),
+    join: JOIN_EFFECT,
+    register: waitIn("registering"),
+    deregister: waitIn("deregistering"),
+    disconnect: refuse("already offline"),
+    reconnect: waitIn("reconnecting"),
     msend: { waits: "offline", queues: true },
   },
-  reconnecting: BUSY,
-  deregistering: BUSY,
+  reconnecting: BUSY_ROW,
+  deregistering: BUSY_ROW,
   deregistered: {
-    join: JOINS,
-    register: waits("registering"),
+    join: JOIN_EFFECT,
+    register: waitIn("registering"),
     deregister: DEREGISTERED,
     disconnect: DEREGISTERED,
     reconnect: DEREGISTERED,

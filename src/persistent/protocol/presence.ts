@@ -11,36 +11,36 @@ import type { SteadyClock } from "./td_rule.ts";
  * many intervals means that it was suspended or its machine slept, so it couldn't receive
  * heartbeats.
  */
-const STALL_HEARTBEATS = 1.5;
+const PAUSE_THRESHOLD_HEARTBEATS = 1.5;
 
 export class Presence {
   readonly #roster: Roster;
   readonly #clock: SteadyClock;
-  readonly #stallMs: Millis;
+  readonly #pauseThresholdMs: Millis;
   /** A member is suspected after being silent for this long. */
   readonly timeoutMs: Millis;
   /** When the clock was last read. */
-  #readAt: Millis;
+  #lastReadAt: Millis;
 
   constructor(roster: Roster, clock: SteadyClock, now: Millis, heartbeatMs: Millis) {
-    this.#stallMs = STALL_HEARTBEATS * heartbeatMs;
+    this.#pauseThresholdMs = PAUSE_THRESHOLD_HEARTBEATS * heartbeatMs;
     this.timeoutMs = MISSED_HEARTBEATS * heartbeatMs;
     this.#roster = roster;
     this.#clock = clock;
-    this.#readAt = now;
+    this.#lastReadAt = now;
   }
 
   /** Reads the clock, and detects whether the coordinator has been paused. */
   time(now: Millis): Millis {
     const at = this.#clock.read(now);
-    if (at - this.#readAt > this.#stallMs) {
+    if (at - this.#lastReadAt > this.#pauseThresholdMs) {
       PERSISTENT_COVERAGE_POINTS.pauseDetected.hit();
       // Don't count the pause as silence: members that appeared alive still do, as after a restart.
       for (const member of this.#roster.values()) {
         if (member.suspectedSince === null) member.aliveAt = at;
       }
     }
-    return this.#readAt = at;
+    return this.#lastReadAt = at;
   }
 
   /**
@@ -59,7 +59,6 @@ export class Presence {
     }
   }
 
-  /** Records a heartbeat. */
   recordHeartbeat(member: Member, now: Millis): void {
     member.aliveAt = now;
     member.hasSentHeartbeat = true;

@@ -8,10 +8,9 @@ import type { CoordinatorLimits } from "./limits.ts";
 import type { Message } from "./messages.ts";
 
 /** The maximum payload size of a page, unless a single message is larger. */
-const PAGE_BYTES = 128 * 1024;
+const MAX_PAGE_BYTES = 128 * 1024;
 
-/** The cache's capacity in payload bytes. */
-const KEPT_BYTES = 4 * 1024 * 1024;
+const MAX_CACHED_BYTES = 4 * 1024 * 1024;
 
 /** Consecutive messages that are cached and sent together. */
 export interface Page {
@@ -24,27 +23,28 @@ export interface Page {
 export function splitIntoPages(messages: readonly Message[], pageMessages: number): Page[] {
   const pages: Page[] = [];
   let bytes = 0;
-  let begin = 0;
+  let start = 0;
   for (let i = 0; i < messages.length; i++) {
-    const { length } = messages[i]!.payload;
-    if (i > begin && (i - begin >= pageMessages || bytes + length > PAGE_BYTES)) {
-      pages.push({ messages: messages.slice(begin, i), bytes });
-      begin = i;
+    const length = messages[i]!.payload.length;
+    if (i > start && (i - start >= pageMessages || bytes + length > MAX_PAGE_BYTES)) {
+      pages.push({ messages: messages.slice(start, i), bytes });
+      start = i;
       bytes = 0;
     }
     bytes += length;
   }
-  if (begin < messages.length) pages.push({ messages: messages.slice(begin), bytes });
+  if (start < messages.length) pages.push({ messages: messages.slice(start), bytes });
   return pages;
 }
 
 export class RecentMessages {
   /**
-   * Consecutive pages. Those below `#begin` have been evicted; the array is compacted periodically.
+   * Consecutive pages. Those below `#firstPageIndex` have been evicted; the array is compacted
+   * periodically.
    */
   #pages: Page[] = [];
-  #begin = 0;
-  #messages = 0;
+  #firstPageIndex = 0;
+  #messageCount = 0;
   #bytes = 0;
   #lastSeq: number;
   readonly #limits: CoordinatorLimits;
@@ -64,7 +64,7 @@ export class RecentMessages {
   add(messages: readonly Message[]): void {
     for (const page of splitIntoPages(messages, this.#limits.pageMessages)) {
       this.#pages.push(page);
-      this.#messages += page.messages.length;
+      this.#messageCount += page.messages.length;
       this.#bytes += page.bytes;
       this.#lastSeq = page.messages.at(-1)!.seq;
     }
@@ -87,25 +87,27 @@ export class RecentMessages {
    */
   bytesAfter(seq: number): number {
     const count = this.#lastSeq - seq;
-    return count > this.#messages ? Infinity : count && count * this.#bytes / this.#messages;
+    return count > this.#messageCount
+      ? Infinity
+      : count && count * this.#bytes / this.#messageCount;
   }
 
   #evict(): void {
-    while (this.#messages > this.#limits.keptMessages || this.#bytes > KEPT_BYTES) {
+    while (this.#messageCount > this.#limits.keptMessages || this.#bytes > MAX_CACHED_BYTES) {
       PERSISTENT_COVERAGE_POINTS.recentForgotten.hit();
-      const { messages, bytes } = this.#pages[this.#begin++]!;
-      this.#messages -= messages.length;
+      const { messages, bytes } = this.#pages[this.#firstPageIndex++]!;
+      this.#messageCount -= messages.length;
       this.#bytes -= bytes;
     }
-    if (this.#begin > this.#pages.length / 2) {
-      this.#pages = this.#pages.slice(this.#begin);
-      this.#begin = 0;
+    if (this.#firstPageIndex > this.#pages.length / 2) {
+      this.#pages = this.#pages.slice(this.#firstPageIndex);
+      this.#firstPageIndex = 0;
     }
   }
 
   /** Finds the page that contains `seq` by binary search. */
   #find(seq: number): Page | null {
-    let low = this.#begin;
+    let low = this.#firstPageIndex;
     let high = this.#pages.length - 1;
     if (low > high || seq < this.#pages[low]!.messages[0]!.seq || seq > this.#lastSeq) return null;
     while (low < high) {

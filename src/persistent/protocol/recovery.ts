@@ -24,7 +24,7 @@ import {
  * The maximum number of restores that one run records, so that a faulty participant can't keep
  * disturbing the others.
  */
-const RESTORES_PER_RUN = 4;
+const MAX_RESTORES_PER_RUN = 4;
 
 /**
  * The history of a store during one run of its coordinator. All state is in the store, so a failed
@@ -33,7 +33,7 @@ const RESTORES_PER_RUN = 4;
 export class Recovery {
   readonly #log: MessageLog;
   /**
-   * This run's first epoch. It is stored with its first message, so that starting writes nothing.
+   * This run's first epoch. It is stored with its first message, so that startup writes nothing.
    */
   readonly #epoch: Epoch;
   readonly #messageAt: (seq: number) => Message | undefined;
@@ -82,11 +82,11 @@ export class Recovery {
     if (relation.type === "same") return this.checkLastMessage(position.logged, position.at, now);
     if (relation.type !== "diverged") return false;
     const { loss } = relation;
-    // If the log has an epoch that starts there, the log itself may have branched off after an
-    // earlier restore. The store's messages before this run may then predate the registration of a
-    // lost member.
+    // If the log has an epoch that starts at `loss.after`, the log itself may have branched off
+    // after an earlier restore. The store's messages before this run may then predate the
+    // registration of a lost member.
     const mayBeOlder = position.epochs.some(({ after }) => after === loss.after);
-    this.#record(mayBeOlder ? { ...loss, membersAfter: this.#epoch.after } : loss, now);
+    this.#recordRestore(mayBeOlder ? { ...loss, membersAfter: this.#epoch.after } : loss, now);
     return true;
   }
 
@@ -98,14 +98,14 @@ export class Recovery {
     const after = this.#epochs.findLast((epoch) => epoch.after < seq)?.after ?? 0;
     // After the first restore, no log can have an earlier state of the store under its current
     // name.
-    if (!this.#restoresInRun) this.#record({ after, upTo: seq }, now);
+    if (!this.#restoresInRun) this.#recordRestore({ after, upTo: seq }, now);
     return true;
   }
 
-  #record(loss: Loss & Pick<Restore, "membersAfter">, now: Millis): void {
+  #recordRestore(loss: Loss & Pick<Restore, "membersAfter">, now: Millis): void {
     const log = this.#log;
     const count = (this.#restoresInRun ?? 0) + 1;
-    if (count > RESTORES_PER_RUN) return;
+    if (count > MAX_RESTORES_PER_RUN) return;
     PERSISTENT_COVERAGE_POINTS.restoreNoticed.hit();
     const id = `${this.#epoch.id}+${count}`;
     const epochs = withEpoch(this.#epochs, { id, after: log.lastSeq });
@@ -141,19 +141,23 @@ export class Recovery {
   }
 
   /**
-   * Returns the sequence number above which messages are kept for members that joined after the
-   * backup, and that the store therefore doesn't know. They count as offline since the restore, and
-   * get the same timeout as a silent member. Like {@linkcode prunableUpTo}, this uses the time of
-   * the latest message.
+   * Returns the sequence number above which messages are retained for members that joined after the
+   * backup, which the store has therefore lost. Those members count as offline since the restore,
+   * and get the same timeout as a silent member. Like {@linkcode prunableUpTo}, this uses the time
+   * of the latest message.
    */
-  keptAbove(tdMs: Millis, offlineTimeoutMs: Millis, ages: Pick<MessageLog, "firstSince">): number {
+  keptAbove(
+    tdMs: Millis,
+    offlineTimeoutMs: Millis,
+    ageIndex: Pick<MessageLog, "firstSince">,
+  ): number {
     const now = this.#log.lastAt;
-    let above = Infinity;
+    let boundary = Infinity;
     for (const { at, after, membersAfter = after } of this.#log.history.restores) {
       if (now - at > offlineTimeoutMs) continue;
-      const old = now - at > tdMs ? ages.firstSince(now - Math.floor(tdMs)) - 1 : 0;
-      above = Math.min(above, Math.max(membersAfter, old));
+      const expiredUpTo = now - at > tdMs ? ageIndex.firstSince(now - Math.floor(tdMs)) - 1 : 0;
+      boundary = Math.min(boundary, Math.max(membersAfter, expiredUpTo));
     }
-    return above;
+    return boundary;
   }
 }

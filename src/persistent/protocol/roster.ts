@@ -68,7 +68,7 @@ export class Roster {
   readonly #log: MessageLog;
   readonly #members = new Map<MemberId, Member>();
   /** The previous state of the members that the open batch has changed. */
-  readonly #before = new Map<Member, UndoRecord>();
+  readonly #undoRecords = new Map<Member, UndoRecord>();
   #size = 0;
 
   constructor(log: MessageLog, now: Millis) {
@@ -86,7 +86,7 @@ export class Roster {
 
   /** Whether the open batch has changed any member. */
   get isChanged(): boolean {
-    return this.#before.size > 0;
+    return this.#undoRecords.size > 0;
   }
 
   /** Returns all entries. Those with a null record aren't members. */
@@ -102,9 +102,9 @@ export class Roster {
   startSession(record: MemberRecord, now: Millis): void {
     const member = this.#members.get(record.id) ?? new Member(record.id, null, now);
     this.#members.set(record.id, member);
-    const before = this.#saveUndo(member);
-    const { cursor, aliveAt, suspectedSince } = member;
-    before.progress ??= { cursor, aliveAt, suspectedSince };
+    const undo = this.#saveUndo(member);
+    const { cursor, aliveAt: lastHeartbeatAt, suspectedSince } = member;
+    undo.progress ??= { cursor, aliveAt: lastHeartbeatAt, suspectedSince };
     if (member.record === null) this.#size++;
     member.record = record;
     member.cursor = record.cursor;
@@ -133,8 +133,8 @@ export class Roster {
    * changed.
    */
   commit(): Member[] {
-    const changed = [...this.#before.keys()];
-    this.#before.clear();
+    const changed = [...this.#undoRecords.keys()];
+    this.#undoRecords.clear();
     for (const member of changed) {
       if (member.record === null) this.#members.delete(member.id);
       else member.cursor = Math.max(member.cursor, member.record.cursor);
@@ -147,7 +147,7 @@ export class Roster {
    * changed.
    */
   rollBack(): Member[] {
-    for (const [member, { record, progress }] of this.#before) {
+    for (const [member, { record, progress }] of this.#undoRecords) {
       this.#size += Number(record !== null) - Number(member.record !== null);
       member.record = record;
       if (progress !== null) Object.assign(member, progress);
@@ -156,10 +156,10 @@ export class Roster {
   }
 
   #saveUndo(member: Member): UndoRecord {
-    const known = this.#before.get(member);
-    if (known !== undefined) return known;
-    const before = { record: member.record, progress: null };
-    this.#before.set(member, before);
-    return before;
+    const existing = this.#undoRecords.get(member);
+    if (existing !== undefined) return existing;
+    const undo = { record: member.record, progress: null };
+    this.#undoRecords.set(member, undo);
+    return undo;
   }
 }

@@ -22,7 +22,7 @@ export const MAX_DELETIONS = 64;
 export const MAX_CHANGED = 256;
 
 /** The length of the prefix that all names of a store share. A name has at most 64 characters. */
-const ORIGIN_LENGTH = 24;
+const NAME_PREFIX_LENGTH = 24;
 
 /** The messages that one run of a coordinator stored: from `after` + 1 to the next epoch's `after`. */
 export interface Epoch {
@@ -70,7 +70,7 @@ export interface StoreHistory extends History {
   readonly changed: readonly string[];
 }
 
-/** The history of a new store, or of one that an earlier version wrote. */
+/** The history of a new store, or of one that an older mpcomm version wrote. */
 export const EMPTY_HISTORY: StoreHistory = { epochs: [], restores: [], deletions: [], changed: [] };
 
 /** A store as participants see it. The last epoch is the current one. */
@@ -82,9 +82,9 @@ export interface Timeline {
 
 /** The part of a store that has its name and history. */
 export interface HistoryLog {
-  /** The store's globally unique name. Includes the open batch. */
+  /** The store's globally unique name, including changes in the open batch. */
   readonly store: string;
-  /** Includes the open batch. */
+  /** The history, including changes in the open batch. */
   readonly history: StoreHistory;
   /** Replaces the name and the history in the open batch. */
   saveHistory(store: string, history: StoreHistory): void;
@@ -126,7 +126,7 @@ export type Relation =
   /** The log proves a restore that isn't in the store's history. */
   | { readonly type: "diverged"; readonly loss: Loss };
 
-/** Appends an epoch. It replaces those that have no messages. */
+/** Appends an epoch, and drops earlier epochs that have no messages. */
 export function withEpoch(epochs: readonly Epoch[], epoch: Epoch): readonly Epoch[] {
   return [...epochs.filter(({ after }) => after < epoch.after), epoch].slice(-MAX_EPOCHS);
 }
@@ -166,11 +166,11 @@ export function recordDeletion(log: HistoryLog, { first, last }: Deletion): void
 }
 
 /**
- * Returns the prefix that all names of a store share. It relates a log and a store that have no
- * epoch or name in common.
+ * Returns the prefix that all names of a store share. The prefix shows that a log belongs to a
+ * store even if they have no epoch or name in common.
  */
 function namePrefix(store: string): string {
-  return store.split("~")[0]!.slice(0, ORIGIN_LENGTH);
+  return store.split("~")[0]!.slice(0, NAME_PREFIX_LENGTH);
 }
 
 /**
@@ -188,11 +188,11 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
   if (history === undefined) return { type: isSameName ? "same" : "unrelated" };
   const fork = findFork(position.epochs, history.epochs);
   // The start of the log's latest epoch also shows how many messages the store had.
-  const known = Math.max(position.logged, position.epochs.at(-1)?.after ?? 0);
+  const logEnd = Math.max(position.logged, position.epochs.at(-1)?.after ?? 0);
 
   if (isSameName) {
-    const after = fork?.shared ?? firstComparable(position.epochs, history.epochs, known);
-    return known > after ? { type: "diverged", loss: { after, upTo: known } } : { type: "same" };
+    const after = fork?.shared ?? divergenceLowerBound(position.epochs, history.epochs, logEnd);
+    return logEnd > after ? { type: "diverged", loss: { after, upTo: logEnd } } : { type: "same" };
   }
 
   const { restores } = history;
@@ -202,26 +202,29 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
   if (isNameLost && fork === null && namePrefix(position.store) !== namePrefix(store)) {
     return { type: "unrelated" };
   }
-  const later = restores.slice(isNameLost ? -1 : first);
-  const after = fork?.shared ?? agreedWithoutEpochs(position.epochs, history, later, isNameLost);
-  const recorded = restores.findLast((restore) => restore.after === after);
+  const laterRestores = restores.slice(isNameLost ? -1 : first);
+  const after = fork?.shared ??
+    agreedSeqWithoutEpochs(position.epochs, history, laterRestores, isNameLost);
+  const recordedRestore = restores.findLast((restore) => restore.after === after);
   // The restored state had at least the rest of the last epoch that the log shares.
-  const fitting = restores.slice(Math.max(0, first)).find((each) =>
-    restoredEnd(each) >= (fork?.theirs ?? 0)
+  const matchingRestore = restores.slice(Math.max(0, first)).find((restore) =>
+    restoredEnd(restore) >= (fork?.theirs ?? 0)
   );
-  if (isNameLost && (fitting === undefined || known > after && recorded === undefined)) {
-    return { type: "diverged", loss: { after, upTo: Math.max(known, after) } };
+  if (
+    isNameLost && (matchingRestore === undefined || logEnd > after && recordedRestore === undefined)
+  ) {
+    return { type: "diverged", loss: { after, upTo: Math.max(logEnd, after) } };
   }
 
-  const losses = later.map(({ after, upTo }) => ({ after, upTo }));
-  const restore = fitting ?? restores.at(-1)!;
-  const isAhead = isNameLost || known > after || fork !== null && fork.shared < fork.theirs;
-  if (known <= after) return { type: "restored", kept: position.logged, losses, restore, isAhead };
+  const losses = laterRestores.map(({ after, upTo }) => ({ after, upTo }));
+  const restore = matchingRestore ?? restores.at(-1)!;
+  const isAhead = isNameLost || logEnd > after || fork !== null && fork.shared < fork.theirs;
+  if (logEnd <= after) return { type: "restored", kept: position.logged, losses, restore, isAhead };
   return {
     type: "restored",
     kept: Math.min(position.logged, after),
     losses: [
-      { after, upTo: Math.max(known, recorded?.upTo ?? 0) },
+      { after, upTo: Math.max(logEnd, recordedRestore?.upTo ?? 0) },
       ...losses.filter((other) => other.after !== after),
     ],
     restore,
@@ -238,17 +241,17 @@ function restoredEnd({ after, membersAfter = after }: Restore): number {
 interface Fork {
   /** The last message number that they agree on. */
   readonly shared: number;
-  /** The end of that epoch in the second list. */
+  /** The end of that epoch in the store's list. */
   readonly theirs: number;
 }
 
 /** Returns null if the lists have no epoch in common. */
-function findFork(ours: readonly Epoch[], theirs: readonly Epoch[]): Fork | null {
-  for (let i = ours.length - 1; i >= 0; i--) {
-    const j = theirs.findLastIndex(({ id }) => id === ours[i]!.id);
+function findFork(logEpochs: readonly Epoch[], storeEpochs: readonly Epoch[]): Fork | null {
+  for (let i = logEpochs.length - 1; i >= 0; i--) {
+    const j = storeEpochs.findLastIndex(({ id }) => id === logEpochs[i]!.id);
     if (j < 0) continue;
-    const end = theirs[j + 1]?.after ?? Infinity;
-    return { shared: Math.min(ours[i + 1]?.after ?? Infinity, end), theirs: end };
+    const end = storeEpochs[j + 1]?.after ?? Infinity;
+    return { shared: Math.min(logEpochs[i + 1]?.after ?? Infinity, end), theirs: end };
   }
   return null;
 }
@@ -256,37 +259,43 @@ function findFork(ours: readonly Epoch[], theirs: readonly Epoch[]): Fork | null
 /**
  * Returns the sequence number up to which a log and a renamed store agree, if they share no epoch.
  *
- * @param later The restores since the store had the log's name, or only the latest if that name was
+ * @param laterRestores The restores since the store had the log's name, or only the latest if that name was
  * lost.
  */
-function agreedWithoutEpochs(
+function agreedSeqWithoutEpochs(
   [oldest]: readonly Epoch[],
   { epochs }: History,
-  later: readonly Restore[],
+  laterRestores: readonly Restore[],
   isNameLost: boolean,
 ): number {
-  const recorded = Math.min(...later.map(({ after }) => after));
-  const remembered = epochs[0]?.after ?? 0;
-  if (oldest === undefined || oldest.after < remembered) {
+  const earliestRestorePoint = Math.min(...laterRestores.map(({ after }) => after));
+  const oldestEpochStart = epochs[0]?.after ?? 0;
+  if (oldest === undefined || oldest.after < oldestEpochStart) {
     // The epochs can't be compared. Without a recorded restore, the start of this run is the most
     // likely point.
-    return later.length > 0 ? recorded : epochs.at(-1)?.after ?? 0;
+    return laterRestores.length > 0 ? earliestRestorePoint : epochs.at(-1)?.after ?? 0;
   }
   // The log may have dropped the epoch in which they diverge, and any restore may be the one that
   // lost its name. A lower bound is then safest: the log may repeat messages, but won't miss any.
-  return Math.min(recorded, isNameLost ? remembered : oldest.after);
+  return Math.min(earliestRestorePoint, isNameLost ? oldestEpochStart : oldest.after);
 }
 
 /**
  * Returns a lower bound on where a log and a store diverge, if they have the same name but share no
  * epoch. Returns Infinity if the log has no epochs, or ends before the store's oldest epoch.
  */
-function firstComparable(ours: readonly Epoch[], theirs: readonly Epoch[], known: number): number {
-  if (ours[0] === undefined || theirs[0] === undefined || known <= theirs[0].after) return Infinity;
-  return Math.min(ours[0].after, theirs[0].after);
+function divergenceLowerBound(
+  logEpochs: readonly Epoch[],
+  storeEpochs: readonly Epoch[],
+  logEnd: number,
+): number {
+  if (
+    logEpochs[0] === undefined || storeEpochs[0] === undefined || logEnd <= storeEpochs[0].after
+  ) return Infinity;
+  return Math.min(logEpochs[0].after, storeEpochs[0].after);
 }
 
 /** Whether a history records all of these messages as deleted. */
 export function isRecorded({ deletions }: StoreHistory, { first, last }: Deletion): boolean {
-  return deletions.some((known) => known.first <= first && last <= known.last);
+  return deletions.some((deletion) => deletion.first <= first && last <= deletion.last);
 }

@@ -15,9 +15,9 @@ import type { Member } from "./roster.ts";
 export interface Reconnection {
   /** The member has all messages up to this one. */
   readonly cursor: number;
-  /** The time since which it counts as offline. */
+  /** The time since which the member counts as offline. */
   readonly since: Millis;
-  /** When its request arrived. */
+  /** When the member's request arrived. */
   readonly arrival: Millis;
   readonly tdMs: Millis;
 }
@@ -28,8 +28,8 @@ export function cursorAfterReturn(
   log: Pick<MessageLog, "firstSince">,
 ): number {
   const { cursor, since, arrival, tdMs } = reconnection;
-  const oldest = arrival - since <= tdMs ? 0 : arrival - tdMs;
-  return Math.max(cursor, log.firstSince(oldest) - 1);
+  const cutoffTime = arrival - since <= tdMs ? 0 : arrival - tdMs;
+  return Math.max(cursor, log.firstSince(cutoffTime) - 1);
 }
 
 /**
@@ -48,7 +48,7 @@ export function prunableUpTo(
   members: Iterable<Pick<Member, "record" | "cursor" | "hasExited">>,
   log: MessageLog,
   tdMs: Millis,
-  ages: Pick<MessageLog, "firstSince"> = log,
+  ageIndex: Pick<MessageLog, "firstSince"> = log,
 ): number {
   const now = log.lastAt;
   let upTo = log.lastSeq;
@@ -58,7 +58,7 @@ export function prunableUpTo(
     const { state, offlineSince } = record;
     const isOffline = state === "offline" || hasExited && offlineSince !== null;
     const isTooLate = isOffline && now - offlineSince! > tdMs;
-    if (isTooLate) expiredUpTo ??= ages.firstSince(now - Math.floor(tdMs)) - 1;
+    if (isTooLate) expiredUpTo ??= ageIndex.firstSince(now - Math.floor(tdMs)) - 1;
     upTo = Math.min(upTo, isTooLate ? Math.max(cursor, expiredUpTo!) : cursor);
   }
   return upTo;
@@ -74,24 +74,24 @@ export function prunableUpTo(
  */
 export class SteadyClock {
   #aheadMs: Millis;
-  #latest: Millis;
+  #latestTime: Millis;
   /** When the system clock was last set ahead (in the new time), and by how much. */
-  #setAt: Millis = -Infinity;
-  #setMs: Millis = 0;
+  #adjustedAt: Millis = -Infinity;
+  #adjustmentMs: Millis = 0;
 
   /**
    * @param latest The latest time in the store.
    * @param now The host's clock, which never goes back during a run.
    */
   constructor(latest: Millis, now: Millis) {
-    this.#latest = latest;
+    this.#latestTime = latest;
     this.#aheadMs = Math.max(0, latest - now);
   }
 
   /** Returns this clock's time for the host time `now`. */
   read(now: Millis): Millis {
-    this.#latest = Math.max(this.#latest, Math.floor(now + this.#aheadMs));
-    return this.#latest;
+    this.#latestTime = Math.max(this.#latestTime, Math.floor(now + this.#aheadMs));
+    return this.#latestTime;
   }
 
   /**
@@ -103,9 +103,9 @@ export class SteadyClock {
   setAhead(ms: Millis, now: Millis): Millis {
     const absorbedMs = Math.min(this.#aheadMs, ms);
     this.#aheadMs -= absorbedMs;
-    this.#setMs = Math.floor(ms - absorbedMs);
-    this.#setAt = this.read(now);
-    return this.#setMs;
+    this.#adjustmentMs = Math.floor(ms - absorbedMs);
+    this.#adjustedAt = this.read(now);
+    return this.#adjustmentMs;
   }
 
   /**
@@ -113,7 +113,7 @@ export class SteadyClock {
    * then.
    */
   shownAt(time: Millis): Millis {
-    return time < this.#setAt ? time - this.#setMs : time;
+    return time < this.#adjustedAt ? time - this.#adjustmentMs : time;
   }
 }
 

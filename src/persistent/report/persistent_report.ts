@@ -113,9 +113,9 @@ export interface PersistentReportInput extends SimulatedRunInput {
 export function persistentReport(input: PersistentReportInput): PersistentReport {
   const { history, endAt, immediateMs } = input;
   const timelines = new Timelines(history.events);
-  const all = collectMessages(input, timelines);
-  const messages = truncateToFit(all);
-  const delays = all.flatMap(({ storedAt, deliveries }) =>
+  const allMessages = collectMessages(input, timelines);
+  const messages = truncateToFit(allMessages);
+  const delays = allMessages.flatMap(({ storedAt, deliveries }) =>
     deliveries.map(([, at]) => at - storedAt)
   );
   const immediate = delays.filter((delayMs) => delayMs <= immediateMs).length;
@@ -126,8 +126,8 @@ export function persistentReport(input: PersistentReportInput): PersistentReport
     immediateMs,
     periods: memberPeriods(input, timelines),
     messages,
-    messagesOmitted: all.length - messages.length,
-    acknowledged: acknowledgements(input),
+    messagesOmitted: allMessages.length - messages.length,
+    acknowledged: collectAcknowledgements(input),
     otherSeqs: Object.fromEntries(
       input.violations.flatMap(({ property, otherSeq }) =>
         otherSeq === undefined ? [] : [[property, otherSeq]]
@@ -138,10 +138,12 @@ export function persistentReport(input: PersistentReportInput): PersistentReport
   };
 }
 
-/** The `pace` property isn't checked if the store is on external servers. */
+/** The latency bounds (`pace`) aren't checked if the store is on external servers. */
 function propertyDescriptions({ terms }: PersistentHistory): Readonly<Record<string, string>> {
-  const { pace: _, ...others } = PERSISTENT_DESCRIPTIONS;
-  return terms === undefined ? PERSISTENT_DESCRIPTIONS : { ...others, ...TERM_DESCRIPTIONS };
+  const { pace: _, ...otherDescriptions } = PERSISTENT_DESCRIPTIONS;
+  return terms === undefined
+    ? PERSISTENT_DESCRIPTIONS
+    : { ...otherDescriptions, ...TERM_DESCRIPTIONS };
 }
 
 /** The state after each change. */
@@ -162,45 +164,45 @@ function memberPeriods(
   { history, seenAt, endAt }: PersistentReportInput,
   timelines: Timelines,
 ): MemberPeriod[] {
-  const current = new Map<MemberNumber, OpenPeriod>();
-  const sent: SentMessage[] = [];
+  const openPeriods = new Map<MemberNumber, OpenPeriod>();
+  const sentMessages: SentMessage[] = [];
   const periods: MemberPeriod[] = [];
   const closePeriod = (member: MemberNumber, to: Millis, end: PersistentEvent | null) => {
-    const opened = current.get(member);
-    current.delete(member);
-    if (opened === undefined) return;
-    const { since, ...period } = opened;
+    const openPeriod = openPeriods.get(member);
+    openPeriods.delete(member);
+    if (openPeriod === undefined) return;
+    const { since, ...period } = openPeriod;
     const offline = { since, from: period.from, to, end, tdMs: history.tdMs };
-    const missesUntil = period.state === "online" ? null : missedUntil(offline, sent);
+    const missesUntil = period.state === "online" ? null : missedUntil(offline, sentMessages);
     const endedBy = end?.event === "restored" ? "restore" : "removal";
-    const cause = end === null || isChange(end) ? {} : { endedBy } as const;
+    const cause = end === null || isMembershipChange(end) ? {} : { endedBy } as const;
     periods.push({ member, ...period, to, missesUntil, ...cause });
   };
   for (const [i, event] of history.events.entries()) {
     const at = roundToMicros(seenAt[i]!);
-    if (event.event === "stored") sent.push({ sentAt: event.at, seenAt: at });
+    if (event.event === "stored") sentMessages.push({ sentAt: event.at, seenAt: at });
     if (event.event === "restored") {
       const changes = timelines.at(i).inherited.filter(changesState);
       for (const member of history.members.keys()) {
-        const change = changes.findLast((each) => each.member === member);
+        const change = changes.findLast((change) => change.member === member);
         const period = change === undefined ? null : periodAfter(change, at);
-        const open = current.get(member);
+        const open = openPeriods.get(member);
         if (period?.state === open?.state && period?.since === open?.since) continue;
         closePeriod(member, at, event);
-        if (period !== null) current.set(member, { ...period, begunBy: "restore" });
+        if (period !== null) openPeriods.set(member, { ...period, begunBy: "restore" });
       }
     } else if (changesState(event)) {
       closePeriod(event.member, at, event);
       const period = periodAfter(event, at);
-      if (period !== null) current.set(event.member, period);
+      if (period !== null) openPeriods.set(event.member, period);
     }
   }
-  for (const member of [...current.keys()]) closePeriod(member, roundToMicros(endAt), null);
+  for (const member of [...openPeriods.keys()]) closePeriod(member, roundToMicros(endAt), null);
   return periods.sort((a, b) => a.from - b.from || a.member - b.member);
 }
 
 function changesState(event: PersistentEvent): event is MembershipChange | ReconciledEvent {
-  return isChange(event) || event.event === "readmitted" || event.event === "removed";
+  return isMembershipChange(event) || event.event === "readmitted" || event.event === "removed";
 }
 
 /** Returns the period that the event starts, or null if the event ends the membership. */
@@ -213,7 +215,7 @@ function periodAfter(event: MembershipChange | ReconciledEvent, from: Millis): O
   return state === null ? null : { state, from, since: event.at };
 }
 
-function isChange(event: PersistentEvent): event is MembershipChange {
+function isMembershipChange(event: PersistentEvent): event is MembershipChange {
   return Object.hasOwn(STATE_AFTER, event.event);
 }
 
@@ -239,7 +241,7 @@ interface OfflinePeriod {
  * withholds none. The rule uses the coordinator's clock. A member that is still offline at the end
  * of the run is treated as if it might reconnect.
  */
-function missedUntil(offline: OfflinePeriod, sent: readonly SentMessage[]): Millis | null {
+function missedUntil(offline: OfflinePeriod, sentMessages: readonly SentMessage[]): Millis | null {
   const { since, from, to, end, tdMs } = offline;
   if (end !== null && end.event !== "reconnect") return to;
   const offlineMs = end === null ? to - from : end.at - since;
@@ -248,21 +250,21 @@ function missedUntil(offline: OfflinePeriod, sent: readonly SentMessage[]): Mill
   if (end === null) return oldest;
   // The coordinator's clock may have jumped, so adjust the boundary to the messages' own
   // timestamps.
-  const meanwhile = sent.filter(({ seenAt }) => seenAt >= from);
-  const kept = meanwhile.find(({ sentAt }) => sentAt >= end.at - tdMs);
-  const missed = meanwhile.findLast(({ sentAt }) => sentAt < end.at - tdMs);
-  return Math.max(missed?.seenAt ?? from, Math.min(kept?.seenAt ?? to, oldest));
+  const sentWhileOffline = sentMessages.filter(({ seenAt }) => seenAt >= from);
+  const firstRetained = sentWhileOffline.find(({ sentAt }) => sentAt >= end.at - tdMs);
+  const lastMissed = sentWhileOffline.findLast(({ sentAt }) => sentAt < end.at - tdMs);
+  return Math.max(lastMissed?.seenAt ?? from, Math.min(firstRetained?.seenAt ?? to, oldest));
 }
 
-function acknowledgements(
+function collectAcknowledgements(
   { history: { events }, seenAt }: PersistentReportInput,
 ): PersistentReport["acknowledged"] {
-  const all = events.flatMap((event, i) =>
+  const allAcknowledgements = events.flatMap((event, i) =>
     event.event === "acknowledged"
       ? [[roundToMicros(seenAt[i]!), event.member, event.seq] as const]
       : []
   );
-  return all.slice(0, MESSAGES_MAX);
+  return allAcknowledgements.slice(0, MESSAGES_MAX);
 }
 
 function collectMessages(
@@ -278,8 +280,14 @@ function collectMessages(
       const { seq, sender, text } = event;
       const storedAt = roundToMicros(seenAt[i]!);
       const key = timelines.keyOf(event);
-      const names = key === String(seq) ? { seq } : { seq, key };
-      messages.set(event, { ...names, sender, text: truncateText(text), storedAt, deliveries: [] });
+      const identifiers = key === String(seq) ? { seq } : { seq, key };
+      messages.set(event, {
+        ...identifiers,
+        sender,
+        text: truncateText(text),
+        storedAt,
+        deliveries: [],
+      });
     } else if (event.event === "logged") {
       // The checker reports messages that were never stored or that differ.
       const { member, seq, at, text } = event;
@@ -294,9 +302,9 @@ function collectMessages(
 
 /** Returns the longest prefix within `MESSAGES_MAX` and `DELIVERIES_MAX`. */
 function truncateToFit(messages: readonly MulticastMessage[]): MulticastMessage[] {
-  let left = DELIVERIES_MAX;
+  let remainingDeliveries = DELIVERIES_MAX;
   const count = messages.findIndex(({ deliveries }, i) =>
-    i >= MESSAGES_MAX || (left -= deliveries.length) < 0
+    i >= MESSAGES_MAX || (remainingDeliveries -= deliveries.length) < 0
   );
   return messages.slice(0, count < 0 ? messages.length : count);
 }

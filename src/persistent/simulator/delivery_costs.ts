@@ -15,13 +15,13 @@ export class DeliveryCosts {
   readonly #expectedMs: Millis;
   /** When each message was stored, by its number. */
   readonly #storedAt: Millis[] = [0];
-  readonly #deliveries: Millis[] = [];
-  readonly #returns: Millis[] = [];
-  readonly #restarts: Millis[] = [];
+  readonly #deliveryLatenciesMs: Millis[] = [];
+  readonly #catchUpTimesMs: Millis[] = [];
+  readonly #restartLatenciesMs: Millis[] = [];
   /** The members that are catching up: since when, and up to which message. */
-  readonly #returning = new Map<MemberNumber, { readonly at: Millis; readonly lastSeq: number }>();
+  readonly #catchingUp = new Map<MemberNumber, { readonly at: Millis; readonly lastSeq: number }>();
   #restartedAt: Millis | null = null;
-  #logged = 0;
+  #loggedCount = 0;
   /** The messages sent to members, counted once per recipient. */
   sent = 0;
   /** The number of connection attempts. */
@@ -33,7 +33,6 @@ export class DeliveryCosts {
     this.#expectedMs = 1 + faults.delayMeanMs + syncMaxMs / 2 + pushPauseMs;
   }
 
-  /** Records a restart of the coordinator. */
   restarted(): void {
     this.#restartedAt = this.#time.nowMs;
   }
@@ -41,12 +40,12 @@ export class DeliveryCosts {
   /** Records a restore to a state that ends with message `lastSeq`. */
   restored(lastSeq: number): void {
     this.#storedAt.splice(lastSeq + 1);
-    this.#returning.clear();
+    this.#catchingUp.clear();
   }
 
   /** Records that a member reconnected when the latest message was `lastSeq`. */
   returned(member: MemberNumber, lastSeq: number): void {
-    this.#returning.set(member, { at: this.#time.nowMs, lastSeq });
+    this.#catchingUp.set(member, { at: this.#time.nowMs, lastSeq });
   }
 
   /** Records that the messages up to `seq` are on the coordinator's disk. */
@@ -55,20 +54,23 @@ export class DeliveryCosts {
     while (this.#storedAt.length <= seq) this.#storedAt.push(nowMs);
   }
 
-  /** Records that a member logged a message. The member has been free of faults since `calmAt`. */
-  logged(member: MemberNumber, seq: number, calmAt: Millis): void {
+  /**
+   * Records that a member logged a message. No fault has affected the member since
+   * `faultFreeSince`.
+   */
+  logged(member: MemberNumber, seq: number, faultFreeSince: Millis): void {
     const { nowMs } = this.#time;
     const storedAt = this.#storedAt[seq] ?? nowMs;
-    this.#logged++;
-    if (storedAt >= calmAt) this.#deliveries.push(nowMs - storedAt);
+    this.#loggedCount++;
+    if (storedAt >= faultFreeSince) this.#deliveryLatenciesMs.push(nowMs - storedAt);
     if (this.#restartedAt !== null) {
-      this.#restarts.push(nowMs - this.#restartedAt);
+      this.#restartLatenciesMs.push(nowMs - this.#restartedAt);
       this.#restartedAt = null;
     }
-    const returning = this.#returning.get(member);
-    if (returning === undefined || seq < returning.lastSeq) return;
-    if (seq === returning.lastSeq) this.#returns.push(nowMs - returning.at);
-    this.#returning.delete(member);
+    const catchUp = this.#catchingUp.get(member);
+    if (catchUp === undefined || seq < catchUp.lastSeq) return;
+    if (seq === catchUp.lastSeq) this.#catchUpTimesMs.push(nowMs - catchUp.at);
+    this.#catchingUp.delete(member);
   }
 
   get costs(): Costs {
@@ -78,13 +80,13 @@ export class DeliveryCosts {
       values.sort((a, b) => a - b);
       costs[name] = values[Math.floor(quantile * (values.length - 1))]! / this.#expectedMs;
     };
-    add("delivery", this.#deliveries, 0.5);
-    add("slowDelivery", this.#deliveries, 0.95);
-    add("return", this.#returns, 0.5);
-    add("restart", this.#restarts, 0.5);
-    if (this.#logged > 0) {
-      costs.copies = this.sent / this.#logged;
-      costs.connections = this.dials / this.#logged;
+    add("delivery", this.#deliveryLatenciesMs, 0.5);
+    add("slowDelivery", this.#deliveryLatenciesMs, 0.95);
+    add("return", this.#catchUpTimesMs, 0.5);
+    add("restart", this.#restartLatenciesMs, 0.5);
+    if (this.#loggedCount > 0) {
+      costs.copies = this.sent / this.#loggedCount;
+      costs.connections = this.dials / this.#loggedCount;
     }
     return costs;
   }

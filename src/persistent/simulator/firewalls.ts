@@ -56,7 +56,7 @@ export class Firewalls {
   readonly #time: VirtualTime;
   readonly #firewalls: Firewall[] = [];
   /** The address changes, in order. */
-  readonly #moves: Site[] = [];
+  readonly #addressChanges: Site[] = [];
 
   constructor(time: VirtualTime) {
     this.#time = time;
@@ -64,7 +64,7 @@ export class Firewalls {
 
   /** The number of address changes so far. A connection stores it when it is opened. */
   get epoch(): number {
-    return this.#moves.length;
+    return this.#addressChanges.length;
   }
 
   add(firewall: Firewall): void {
@@ -73,15 +73,15 @@ export class Firewalls {
 
   /** Gives a machine a new address, which silently breaks its existing connections. */
   move(site: Site): void {
-    this.#moves.push(site);
+    this.#addressChanges.push(site);
   }
 
   /**
    * Returns how a packet is blocked on a connection that was opened in `epoch`; null if it passes.
    */
   blockOf(route: Route, epoch: number = this.epoch): BlockMode | null {
-    for (let move = epoch; move < this.#moves.length; move++) {
-      if (isEndpoint(this.#moves[move]!, route)) return "drop";
+    for (let i = epoch; i < this.#addressChanges.length; i++) {
+      if (isEndpoint(this.#addressChanges[i]!, route)) return "drop";
     }
     for (
       const { site, blocksFromCoordinator, blocksToCoordinator, block, until } of this.#firewalls

@@ -31,14 +31,14 @@ export function grantedEvent(
 ): PersistentEvent | null {
   if (request.type === "move") return null;
   const member = world.numberOf(request.id);
-  const { request: name } = request;
+  const { request: requestId } = request;
   if (request.type === "msend") {
     const text = decodeText(request.payload);
     const { seq, at: assignedAt } = message!;
-    const stored = { event: "stored", seq, sender: member, request: name, text } as const;
+    const stored = { event: "stored", seq, sender: member, request: requestId, text } as const;
     return { ...stored, session: request.session, at: assignedAt, handledAt: at };
   }
-  const change: MembershipChange = { event: request.type, member, request: name, lastSeq, at };
+  const change: MembershipChange = { event: request.type, member, request: requestId, lastSeq, at };
   if (!("address" in request)) return { ...change, session: request.session };
   const log = world.machineAt(request.address).number;
   const { takeOver } = request;
@@ -53,7 +53,10 @@ interface RecordChange {
   readonly lastSeq: number;
 }
 
-/** Returns the event for a change that the current request didn't ask for; null if it did. */
+/**
+ * Returns the event for a change that the current request didn't ask for; null for any other
+ * change.
+ */
 export function reconciledEvent(
   world: PersistentWorld,
   request: Request,

@@ -1,5 +1,5 @@
 /**
- * A participant's disk with its log. Messages and remarks become durable in order, shortly after
+ * A participant's disk with its log. Messages and markers become durable in order, shortly after
  * they are written, and a crash may truncate the log at any line that isn't durable yet.
  */
 
@@ -11,7 +11,7 @@ import type { Message } from "../protocol/messages.ts";
 import { decodeText } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
-type Line = Message | LogMarker;
+type LogLine = Message | LogMarker;
 
 /** The disk outlives the processes that write to it. */
 export class ParticipantDisk {
@@ -21,33 +21,33 @@ export class ParticipantDisk {
   written: LogState = this.durable;
   readonly #world: PersistentWorld;
   readonly #random: Random;
-  readonly #number: MemberNumber;
+  readonly #logNumber: MemberNumber;
   readonly #onSynced: () => void;
   /** Written, but not yet durable. */
-  #unsynced: Line[] = [];
+  #unsyncedLines: LogLine[] = [];
   /** The pending flush: its callback, and how many lines it still waits for. */
   #flush: { remaining: number; readonly onDurable: () => void } | null = null;
   /** Whether a sync is in progress, or the process hasn't handled its completion yet. */
   #isBusy = false;
   #failsUntil: Millis = 0;
-  #crashes = 0;
+  #crashCount = 0;
 
   /** @param onSynced Called when more lines are durable. The next sync waits for `proceed`. */
   constructor(
     world: PersistentWorld,
     random: Random,
-    number: MemberNumber,
+    logNumber: MemberNumber,
     onSynced: () => void,
   ) {
     this.#world = world;
     this.#random = random;
-    this.#number = number;
+    this.#logNumber = logNumber;
     this.#onSynced = onSynced;
   }
 
   /** Whether a crash could lose lines. */
   get hasUnsynced(): boolean {
-    return this.#unsynced.length > 0;
+    return this.#unsyncedLines.length > 0;
   }
 
   /** Delays all syncs until `until`. */
@@ -56,15 +56,15 @@ export class ParticipantDisk {
   }
 
   /** Appends lines to the log. */
-  write(lines: readonly Line[]): void {
+  write(lines: readonly LogLine[]): void {
     this.written = stateAfter(this.written, lines);
-    this.#unsynced.push(...lines);
+    this.#unsyncedLines.push(...lines);
     this.#sync();
   }
 
   /** Calls `onDurable` once all lines written so far are durable. Only one flush may be pending. */
   flush(onDurable: () => void): void {
-    if (this.hasUnsynced) this.#flush = { remaining: this.#unsynced.length, onDurable };
+    if (this.hasUnsynced) this.#flush = { remaining: this.#unsyncedLines.length, onDurable };
     else onDurable();
   }
 
@@ -80,34 +80,34 @@ export class ParticipantDisk {
 
   /** Simulates a crash. A random prefix of the unsynced lines survives. */
   crash(): void {
-    this.#crashes++;
-    this.#makeDurable(this.#random.below(this.#unsynced.length + 1));
+    this.#crashCount++;
+    this.#makeDurable(this.#random.below(this.#unsyncedLines.length + 1));
     this.written = this.durable;
-    this.#unsynced = [];
+    this.#unsyncedLines = [];
     this.#flush = null;
     this.#isBusy = false;
   }
 
   /** Syncs all pending lines in one batch. */
   #sync(): void {
-    const count = this.#unsynced.length;
+    const count = this.#unsyncedLines.length;
     if (this.#isBusy || count === 0) return;
     this.#isBusy = true;
-    const crashes = this.#crashes;
+    const crashCount = this.#crashCount;
     const { time, options: { syncMaxMs } } = this.#world;
     const delayMs = syncMaxMs === 0 ? 0 : this.#random.between(0, syncMaxMs);
     time.at(Math.max(time.nowMs, this.#failsUntil) + delayMs, () => {
-      if (this.#crashes !== crashes) return;
+      if (this.#crashCount !== crashCount) return;
       this.#makeDurable(count);
       this.#onSynced();
     });
   }
 
   #makeDurable(count: number): void {
-    const lines = this.#unsynced.splice(0, count);
+    const lines = this.#unsyncedLines.splice(0, count);
     this.durable = stateAfter(this.durable, lines);
     if (this.#flush !== null) this.#flush.remaining -= count;
-    const member = this.#number;
+    const member = this.#logNumber;
     for (const line of lines) {
       if ("seq" in line) {
         const { seq, at, payload } = line;
@@ -122,13 +122,13 @@ export class ParticipantDisk {
         });
         this.#world.waitTracker.logged(member, seq);
       } else if (line.type !== "epochs") {
-        this.#world.observe({ event: "remarked", member, remark: line });
+        this.#world.observe({ event: "marker", member, remark: line });
       }
     }
   }
 }
 
-function stateAfter(state: LogState, lines: readonly Line[]): LogState {
+function stateAfter(state: LogState, lines: readonly LogLine[]): LogState {
   for (const line of lines) {
     state = "seq" in line ? { ...state, logged: line.seq, at: line.at } : applyMarker(state, line);
   }

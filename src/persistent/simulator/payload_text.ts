@@ -3,17 +3,17 @@
  * times faster than calling the runtime.
  */
 
-const SHORT_LENGTH = 64;
+const MAX_FAST_PATH_LENGTH = 64;
 
 export function encodeText(text: string): Uint8Array {
-  if (text.length > SHORT_LENGTH) return new TextEncoder().encode(text);
+  if (text.length > MAX_FAST_PATH_LENGTH) return new TextEncoder().encode(text);
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(i);
   return bytes;
 }
 
 export function decodeText(payload: Uint8Array): string {
-  if (payload.length > SHORT_LENGTH) return new TextDecoder().decode(payload);
+  if (payload.length > MAX_FAST_PATH_LENGTH) return new TextDecoder().decode(payload);
   let text = "";
   for (let i = 0; i < payload.length; i++) text += String.fromCharCode(payload[i]!);
   return text;

@@ -1,8 +1,8 @@
 /**
  * Upper bounds on waits in a run of persistent multicast, given its network, disks and faults.
  *
- * The protocol's timing guarantees are deliberately restated here, so that a coordinator that waits
- * longer violates them whatever its own constants are.
+ * The protocol's timing constants are deliberately repeated here, so that changing them in the
+ * coordinator can't loosen the check.
  */
 
 import type { Millis } from "../../base/process.ts";
@@ -16,14 +16,14 @@ export const DEFAULT_HEARTBEAT_MS: Millis = 1000;
 export const DEFAULT_GIVE_UP_MS: Millis = 3_600_000;
 
 /** A silent connection is closed after this many missed heartbeats. */
-const MISSED_HEARTBEATS_MAX = 10;
+const MAX_MISSED_HEARTBEATS = 10;
 
 /** The initial and maximum delay of the exponential backoff between connection attempts. */
 const RETRY_MIN_MS: Millis = 50;
 const RETRY_MAX_MS: Millis = 2000;
 
 /** An upper bound on the rounding error of clocks. */
-const ROUNDING_MS: Millis = 0.01;
+const ROUNDING_ERROR_MS: Millis = 0.01;
 
 /** The coordinator's longest pause between two pushes. */
 const PUSH_PAUSE_MAX_MS: Millis = 10;
@@ -52,8 +52,9 @@ export class PersistentBounds {
   }
 
   /**
-   * From one logged message to the next, while there is a backlog. The first is acknowledged, which
-   * makes room for the next, whose write may have to wait for another sync.
+   * From one logged message to the next, while there is a backlog. The first message is
+   * acknowledged, which makes room for the next. Writing the next may have to wait for another
+   * sync.
    */
   messageMs(oneWayMs: Millis): Millis {
     return 2 * (oneWayMs + this.#syncMs + TURN_MAX_MS) + this.#pushPauseMs + TURN_MAX_MS;
@@ -66,13 +67,13 @@ export class PersistentBounds {
 
   /** The longest time from a failure to the next attempt, after `failures` consecutive failures. */
   retryMs(failures: number): Millis {
-    return this.pauseMs(failures) + ROUNDING_MS + TURN_MAX_MS;
+    return this.pauseMs(failures) + ROUNDING_ERROR_MS + TURN_MAX_MS;
   }
 
   /** The shortest time from a failure to the next attempt. */
   pauseMs(failures: number): Millis {
-    const pauseMs = RETRY_MIN_MS * 2 ** Math.max(0, failures - 1);
-    return Math.min(RETRY_MAX_MS, pauseMs) - ROUNDING_MS;
+    const backoffMs = RETRY_MIN_MS * 2 ** Math.max(0, failures - 1);
+    return Math.min(RETRY_MAX_MS, backoffMs) - ROUNDING_ERROR_MS;
   }
 
   /** From one heartbeat to the next. */
@@ -82,7 +83,7 @@ export class PersistentBounds {
 
   /** The time to detect a half-open connection. Heartbeats are checked once per interval. */
   get silentMs(): Millis {
-    return (MISSED_HEARTBEATS_MAX + 2) * this.#heartbeatMs;
+    return (MAX_MISSED_HEARTBEATS + 2) * this.#heartbeatMs;
   }
 
   /** The time to detect a broken connection if both sides are notified. */

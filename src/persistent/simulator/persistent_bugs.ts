@@ -221,8 +221,8 @@ type MakeCoordinator = PersistentFactories["makeCoordinator"];
 function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentFactories {
   return {
     ...REAL_PROTOCOLS,
-    makeCoordinator: ({ log, ...options }, ...world) =>
-      new Coordinator({ ...options, log: withOverrides(log, change(log)) }, ...world),
+    makeCoordinator: ({ log, ...options }, ...rest) =>
+      new Coordinator({ ...options, log: withOverrides(log, change(log)) }, ...rest),
   };
 }
 
@@ -236,14 +236,14 @@ function withTrustingParticipants(makeCoordinator: MakeCoordinator): PersistentF
 
 /** Logs every message once, in whatever order it arrives. */
 class TrustingParticipant extends Participant {
-  readonly #seen = new Set<number>();
+  readonly #seenSeqs = new Set<number>();
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] {
     // Pretends that nothing was missing, so that acknowledgements continue.
     super.deliver(link, [{ ...messages[0]!, seq: 1 }, ...messages]);
-    const fresh = messages.filter(({ seq }) => !this.#seen.has(seq));
-    for (const { seq } of fresh) this.#seen.add(seq);
-    return fresh;
+    const newMessages = messages.filter(({ seq }) => !this.#seenSeqs.has(seq));
+    for (const { seq } of newMessages) this.#seenSeqs.add(seq);
+    return newMessages;
   }
 }
 
@@ -251,27 +251,29 @@ class TrustingParticipant extends Participant {
 
 /** Sends live messages first, and missed ones later. */
 class LiveFirstLink extends DeliveryLink {
-  /** Starts at the end of the sequence. */
-  #live: DeliveryLink | null = null;
-  #missed: readonly Message[] = [];
+  /** The link for live messages, which starts at the latest sequence number. */
+  #liveLink: DeliveryLink | null = null;
+  #missedMessages: readonly Message[] = [];
 
   override next(source: MessageSource, window: Window): readonly Message[] | null {
-    if (this.#live === null) {
+    if (this.#liveLink === null) {
       const { lastSeq } = source.recent;
-      if (this.sent < lastSeq) this.#missed = source.log.read(this.sent, Infinity, Infinity);
-      this.#live = new DeliveryLink(this.link, this.session, lastSeq);
+      if (this.sent < lastSeq) {
+        this.#missedMessages = source.log.read(this.sent, Infinity, Infinity);
+      }
+      this.#liveLink = new DeliveryLink(this.link, this.session, lastSeq);
       return null;
     }
-    return this.#live.next(source, window) ?? this.#replay();
+    return this.#liveLink.next(source, window) ?? this.#replay();
   }
 
   override acknowledge(seq: number, lastSeq: number): boolean {
-    return this.#live?.acknowledge(seq, lastSeq) ?? true;
+    return this.#liveLink?.acknowledge(seq, lastSeq) ?? true;
   }
 
   #replay(): readonly Message[] | null {
-    const missed = this.#missed;
-    this.#missed = [];
+    const missed = this.#missedMessages;
+    this.#missedMessages = [];
     return missed.length === 0 ? null : missed;
   }
 }
@@ -293,8 +295,8 @@ function cursorByCount(reconnect: Reconnection, log: Pick<MessageLog, "firstSinc
 
 class NoDedupParticipant extends Participant {
   override open(link: number, args: OpenParams, now: Millis): OpenResult {
-    const answer = super.open(link, args, now);
-    return answer.type === "opened" ? { ...answer, logged: args.after } : answer;
+    const result = super.open(link, args, now);
+    return result.type === "opened" ? { ...result, logged: args.after } : result;
   }
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
@@ -304,9 +306,9 @@ class NoDedupParticipant extends Participant {
 
 class EarlyAckParticipant extends Participant {
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
-    const fresh = super.deliver(link, messages);
-    if (fresh !== null) this.logged(messages.at(-1)!.seq);
-    return fresh;
+    const newMessages = super.deliver(link, messages);
+    if (newMessages !== null) this.logged(messages.at(-1)!.seq);
+    return newMessages;
   }
 }
 
@@ -318,55 +320,55 @@ class NoMoveParticipant extends Participant {
 
 /** Reports received messages as logged. */
 class OverreportingParticipant extends Participant {
-  #last = 0;
+  #lastReceivedSeq = 0;
 
   override open(...args: Parameters<Participant["open"]>): OpenResult {
-    const answer = super.open(...args);
-    if (answer.type !== "opened" || answer.update.markers.some(({ type }) => type === "store")) {
-      return answer;
+    const result = super.open(...args);
+    if (result.type !== "opened" || result.update.markers.some(({ type }) => type === "store")) {
+      return result;
     }
-    this.logged(this.#last);
-    return { ...answer, logged: Math.max(answer.logged, this.#last) };
+    this.logged(this.#lastReceivedSeq);
+    return { ...result, logged: Math.max(result.logged, this.#lastReceivedSeq) };
   }
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
-    const fresh = super.deliver(link, messages);
-    this.#last = fresh?.at(-1)?.seq ?? this.#last;
-    return fresh;
+    const newMessages = super.deliver(link, messages);
+    this.#lastReceivedSeq = newMessages?.at(-1)?.seq ?? this.#lastReceivedSeq;
+    return newMessages;
   }
 }
 
 /** Expects a separate acknowledgement for each page. */
 class PerPageAckLink extends DeliveryLink {
-  readonly #ends: number[] = [];
+  readonly #pageEnds: number[] = [];
 
   override next(source: MessageSource, window: Window): readonly Message[] | null {
     const page = super.next(source, window);
-    if (page !== null) this.#ends.push(page.at(-1)!.seq);
+    if (page !== null) this.#pageEnds.push(page.at(-1)!.seq);
     return page;
   }
 
   override acknowledge(seq: number, lastSeq: number): boolean {
     // Messages from an earlier connection were never in this window.
     const isEarlier = seq > this.sent;
-    if (!isEarlier && seq !== this.#ends[0]) return true;
-    this.#ends.shift();
+    if (!isEarlier && seq !== this.#pageEnds[0]) return true;
+    this.#pageEnds.shift();
     return super.acknowledge(seq, lastSeq);
   }
 }
 
 /** Treats every open connection as alive. */
 class NoTimeoutCoordinator extends Coordinator {
-  readonly #open = new Set<number>();
+  readonly #openLinks = new Set<number>();
 
   override linkOpened(...args: Parameters<Coordinator["linkOpened"]>): void {
     const [link] = args;
-    this.#open.add(link);
+    this.#openLinks.add(link);
     super.linkOpened(...args);
   }
 
   override tick(now: Millis): void {
-    for (const link of this.#open) this.acknowledged(link, 0, now);
+    for (const link of this.#openLinks) this.acknowledged(link, 0, now);
     super.tick(now);
   }
 }
@@ -385,21 +387,21 @@ function makeFirstAddressCoordinator(
 
 /** Withholds each member's own messages from it. */
 class SkipSenderCoordinator extends Coordinator {
-  readonly #ids: Map<number, MemberId>;
+  readonly #memberByLink: Map<number, MemberId>;
 
   constructor(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis) {
-    const ids = new Map<number, MemberId>();
+    const memberByLink = new Map<number, MemberId>();
     const deliver: typeof outbox.deliver = (link, messages) => {
-      const others = messages.filter(({ sender }) => sender !== ids.get(link));
-      if (others.length > 0) outbox.deliver(link, others);
+      const othersMessages = messages.filter(({ sender }) => sender !== memberByLink.get(link));
+      if (othersMessages.length > 0) outbox.deliver(link, othersMessages);
     };
     super(options, { ...outbox, deliver }, now);
-    this.#ids = ids;
+    this.#memberByLink = memberByLink;
   }
 
   override linkOpened(...args: Parameters<Coordinator["linkOpened"]>): void {
     const [link, id] = args;
-    this.#ids.set(link, id);
+    this.#memberByLink.set(link, id);
     super.linkOpened(...args);
   }
 }

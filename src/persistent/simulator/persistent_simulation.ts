@@ -33,27 +33,27 @@ import { SimulatedUser } from "./simulated_user.ts";
 import { SingleCoordinator } from "./single_coordinator.ts";
 import { WaitTracker } from "./wait_tracker.ts";
 
-/** Independent random streams. The numbers are part of what a seed means. */
+/** Independent PRNG streams. Changing a number changes the run that a seed produces. */
 const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as const;
 
 /** A participant crashes within this many steps. */
 const PARTICIPANT_CRASH_STEPS = 6;
 
 /** The share of firewalls and address changes that hit a coordinator. */
-const COORDINATOR_SHARE = 0.3;
+const COORDINATOR_FAULT_SHARE = 0.3;
 
 /** The longest time until a coordinator's DNS name resolves to its new address. */
-const NAME_UPDATE_MAX_MS: Millis = 2000;
+const MAX_DNS_UPDATE_MS: Millis = 2000;
 
 /** How often to check, after healing, whether the run has settled. */
-const CHECK_MS: Millis = 100;
+const SETTLE_CHECK_INTERVAL_MS: Millis = 100;
 
 /**
  * Upper bounds on members and kinds of events, used to pack an event into one number for the trace
  * hash.
  */
-const MEMBERS_MAX = 1024;
-const EVENT_KINDS_MAX = 32;
+const MAX_TRACED_MEMBERS = 1024;
+const MAX_EVENT_KINDS = 32;
 
 const EVENT_CODES: Readonly<Record<PersistentEvent["event"], number>> = {
   stored: 1,
@@ -64,9 +64,9 @@ const EVENT_CODES: Readonly<Record<PersistentEvent["event"], number>> = {
   alive: 6,
   restart: 7,
   acknowledged: 8,
-  taken: 9,
+  accepted: 9,
   logged: 10,
-  givenUp: 11,
+  markedOffline: 11,
   lost: 12,
   dismissed: 13,
   restored: 14,
@@ -74,8 +74,8 @@ const EVENT_CODES: Readonly<Record<PersistentEvent["event"], number>> = {
   renamed: 16,
   readmitted: 17,
   removed: 18,
-  remarked: 19,
-  asked: 20,
+  marker: 19,
+  requested: 20,
   refused: 21,
 };
 
@@ -101,14 +101,14 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   /** The members' first processes, followed by their duplicates. Each has a user. */
   readonly #participants: SimulatedParticipant[] = [];
   readonly #users: SimulatedUser[] = [];
-  readonly #byHost = new Map<string, SimulatedParticipant>();
+  readonly #participantsByHost = new Map<string, SimulatedParticipant>();
   /** The history, and the time of each event. */
   readonly #events: PersistentEvent[] = [];
-  readonly #seenAt: Millis[] = [];
+  readonly #eventTimes: Millis[] = [];
   /** The events whose batch was rolled back. */
-  readonly #undone = new Set<PersistentEvent>();
-  readonly #numbers = new Map<MemberId, number>();
-  #unsettled: string | null = null;
+  readonly #undoneEvents = new Set<PersistentEvent>();
+  readonly #memberNumbers = new Map<MemberId, number>();
+  #unsettledReason: string | null = null;
 
   constructor(options: PersistentSimulationOptions) {
     const { faults, participants } = options;
@@ -122,10 +122,10 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     );
     this.waitTracker = new WaitTracker(options, this.net);
     const random = randomStream(options, STREAM.coordinator);
-    const Coordination = options.servers === undefined ? SingleCoordinator : ReplicatedCoordinators;
-    this.coordinatorGroup = new Coordination(this, this.random, random);
+    const GroupClass = options.servers === undefined ? SingleCoordinator : ReplicatedCoordinators;
+    this.coordinatorGroup = new GroupClass(this, this.random, random);
     for (let p = 0; p < participants; p++) {
-      this.#numbers.set(memberName(p), p);
+      this.#memberNumbers.set(memberName(p), p);
       this.#addParticipant(memberName(p), p);
     }
     this.coordinatorGroup.start();
@@ -139,39 +139,41 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       return super.advance(maxEvents);
     } catch (error) {
       if (!(error instanceof BrokenInvariant)) throw error;
-      this.defect(`it does not hold that ${error.message}`);
+      this.defect(`invariant violated: ${error.message}`);
       return true;
     }
   }
 
   observe(event: PersistentEvent): void {
     this.#events.push(event);
-    this.#seenAt.push(this.time.nowMs);
+    this.#eventTimes.push(this.time.nowMs);
     const { member = 0, seq = 0 } = event as { readonly member?: number; readonly seq?: number };
-    this.time.note((seq * MEMBERS_MAX + member) * EVENT_KINDS_MAX + EVENT_CODES[event.event]);
+    this.time.note(
+      (seq * MAX_TRACED_MEMBERS + member) * MAX_EVENT_KINDS + EVENT_CODES[event.event],
+    );
   }
 
   undo(events: readonly PersistentEvent[]): void {
-    for (const event of events) this.#undone.add(event);
+    for (const event of events) this.#undoneEvents.add(event);
   }
 
   redo(event: PersistentEvent): void {
-    this.#undone.delete(event);
+    this.#undoneEvents.delete(event);
   }
 
   numberOf(id: MemberId): number {
-    return this.#numbers.get(id)!;
+    return this.#memberNumbers.get(id)!;
   }
 
   machineAt({ host }: Address): SimulatedParticipant {
-    return this.#byHost.get(host)!;
+    return this.#participantsByHost.get(host)!;
   }
 
   queryStatus(
-    { number, coordinator, id }: ParticipantMachine,
+    { number: machineNumber, coordinator, id }: ParticipantMachine,
     onAnswer: (member: MemberView | undefined) => void,
   ): void {
-    const endpoints = { machine: number, coordinator, isFromCoordinator: false };
+    const endpoints = { machine: machineNumber, coordinator, isFromCoordinator: false };
     if (this.net.firewalls.blockOf(endpoints) !== null) return;
     const answer = (members: readonly MemberView[]) => {
       const member = members.find((member) => member.id === id);
@@ -184,9 +186,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   /** Returns the result of the finished run. */
   result(): PersistentSimulationResult {
     const { tdMs, heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.options;
-    const isCommitted = (_: unknown, i: number) => !this.#undone.has(this.#events[i]!);
-    const events = this.#undone.size === 0 ? this.#events : this.#events.filter(isCommitted);
-    const seenAt = this.#undone.size === 0 ? this.#seenAt : this.#seenAt.filter(isCommitted);
+    const isCommitted = (_: unknown, i: number) => !this.#undoneEvents.has(this.#events[i]!);
+    const events = this.#undoneEvents.size === 0 ? this.#events : this.#events.filter(isCommitted);
+    const seenAt = this.#undoneEvents.size === 0
+      ? this.#eventTimes
+      : this.#eventTimes.filter(isCommitted);
     let stored = 0;
     let logged = 0;
     for (const { event } of events) {
@@ -208,8 +212,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
         isSettled: this.isOver && this.isHealed,
       },
       seenAt,
-      faults: { ...this.counts, returnsAtTd: countReturnsAtTd(events, tdMs) },
-      unsettled: this.#unsettled,
+      faults: { ...this.counts, returnsAtTd: countReconnectsAtTd(events, tdMs) },
+      unsettled: this.#unsettledReason,
       stored,
       logged,
       // The baseline costs only apply to a single coordinator with a file.
@@ -219,18 +223,18 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** Starts a process for a member, on a new machine. */
   #addParticipant(host: string, member: number): SimulatedUser {
-    const number = this.#participants.length;
-    const machine = { host, number, id: memberName(member), member };
+    const machineNumber = this.#participants.length;
+    const machine = { host, number: machineNumber, id: memberName(member), member };
     const participant = new SimulatedParticipant(
       this,
-      randomStream(this.options, STREAM.participant, number),
+      randomStream(this.options, STREAM.participant, machineNumber),
       machine,
     );
-    const random = randomStream(this.options, STREAM.workload, number);
+    const random = randomStream(this.options, STREAM.workload, machineNumber);
     const user = new SimulatedUser(this, random, participant);
     participant.onForcedOffline = () => user.forcedOffline();
-    participant.onPlannedCrash = () => this.#crash(number);
-    this.#byHost.set(participant.hostName, participant);
+    participant.onPlannedCrash = () => this.#crash(machineNumber);
+    this.#participantsByHost.set(participant.hostName, participant);
     this.#participants.push(participant);
     this.#users.push(user);
     this.waitTracker.add(member);
@@ -263,7 +267,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   /** After a restart, may crash another process that takes part in the recovery. */
-  #relapse(): void {
+  #maybeCrashAgain(): void {
     const { repeatCrashRate } = this.options.faults;
     if (repeatCrashRate === 0 || this.isHealed || !this.random.chance(repeatCrashRate)) return;
     if (this.random.chance(0.5)) this.coordinatorGroup.crash();
@@ -274,31 +278,34 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return this.#participants[this.random.below(this.#participants.length)]!;
   }
 
-  /** Records a fault that affects a participant until `end`, or all of them if `number` is null. */
-  #recordFault(number: number | null, end: Millis, kind: "clog" | "store"): void {
-    this.waitTracker.faultStarted(number);
-    this.spans.begin(kind, number);
+  /**
+   * Records a fault that affects a participant until `end`, or all of them if `machineNumber` is
+   * null.
+   */
+  #recordFault(machineNumber: number | null, end: Millis, kind: "clog" | "store"): void {
+    this.waitTracker.faultStarted(machineNumber);
+    this.spans.begin(kind, machineNumber);
     this.time.at(end, () => {
-      this.waitTracker.faultEnded(number);
-      this.spans.end(kind, number);
+      this.waitTracker.faultEnded(machineNumber);
+      this.spans.end(kind, machineNumber);
     });
   }
 
   #cutParticipant(): void {
-    const { number } = this.#pickParticipant();
+    const { number: machineNumber } = this.#pickParticipant();
     const isBothWays = this.random.chance(0.5);
-    const isOutward = this.random.chance(0.5);
+    const isToCoordinator = this.random.chance(0.5);
     const end = this.drawFaultEnd(this.options.faults.cutMaxMs);
     this.counts.cuts++;
-    this.net.cut(number, {
-      toCoordinator: isBothWays || isOutward,
-      fromCoordinator: isBothWays || !isOutward,
+    this.net.cut(machineNumber, {
+      toCoordinator: isBothWays || isToCoordinator,
+      fromCoordinator: isBothWays || !isToCoordinator,
     }, end);
-    this.#recordFault(number, end, "clog");
+    this.#recordFault(machineNumber, end, "clog");
   }
 
-  #pickSite(): Site {
-    return this.random.chance(COORDINATOR_SHARE)
+  #pickMachine(): Site {
+    return this.random.chance(COORDINATOR_FAULT_SHARE)
       ? { coordinator: this.coordinatorGroup.pick() }
       : { machine: this.#pickParticipant().number };
   }
@@ -308,7 +315,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   #addFirewall(): void {
-    const site = this.#pickSite();
+    const site = this.#pickMachine();
     const block = this.#pickBlockMode();
     const isBothWays = this.random.chance(0.4);
     const isFromCoordinator = this.random.chance(0.6);
@@ -330,18 +337,18 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   }
 
   #changeAddress(): void {
-    const site = this.#pickSite();
+    const site = this.#pickMachine();
     const block = this.#pickBlockMode();
     this.counts.addressChanges++;
     this.net.firewalls.move(site);
     if ("machine" in site) {
       const participant = this.#participants[site.machine]!;
       participant.move(block);
-      this.#byHost.set(participant.hostName, participant);
+      this.#participantsByHost.set(participant.hostName, participant);
       return;
     }
     // Participants use the old address until the DNS name is updated.
-    const until = this.drawFaultEnd(NAME_UPDATE_MAX_MS);
+    const until = this.drawFaultEnd(MAX_DNS_UPDATE_MS);
     this.net.firewalls.add({
       site,
       blocksFromCoordinator: false,
@@ -373,11 +380,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   restartCoordinator(start: (clockStepMs: Millis) => void): void {
     const { downMaxMs, clockStepMaxMs } = this.options.faults;
-    const isStep = clockStepMaxMs > 0 && this.random.chance(0.5);
-    const stepMs = isStep ? this.random.between(-clockStepMaxMs, clockStepMaxMs) : 0;
+    const hasClockStep = clockStepMaxMs > 0 && this.random.chance(0.5);
+    const stepMs = hasClockStep ? this.random.between(-clockStepMaxMs, clockStepMaxMs) : 0;
     this.#startLater(this.random.between(0, downMaxMs), () => {
       start(stepMs);
-      this.#relapse();
+      this.#maybeCrashAgain();
     });
   }
 
@@ -418,7 +425,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       this.spans.up(p);
       if (this.isHealed) participant.heal();
       this.#users[p]!.restarted();
-      this.#relapse();
+      this.#maybeCrashAgain();
     });
   }
 
@@ -452,11 +459,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const resumeMs = Math.max(...users.map((user) => user.heal()));
     const endMs = this.time.nowMs + resumeMs + this.options.livenessMs;
     const check = () => {
-      this.#unsettled = this.#findUnsettled();
-      if (this.#unsettled === null || this.time.nowMs >= endMs) this.end();
-      else this.time.after(CHECK_MS, check);
+      this.#unsettledReason = this.#findUnsettled();
+      if (this.#unsettledReason === null || this.time.nowMs >= endMs) this.end();
+      else this.time.after(SETTLE_CHECK_INTERVAL_MS, check);
     };
-    this.time.after(CHECK_MS, check);
+    this.time.after(SETTLE_CHECK_INTERVAL_MS, check);
   }
 
   /** Returns why the run can't end yet, or null. */
@@ -475,8 +482,10 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (member.backlog > 0) return `${id} has not acknowledged ${member.backlog} messages`;
     }
     const connected = members.filter(({ connected }) => connected).length;
-    const left = this.coordinatorGroup.openLinks - connected;
-    return left === 0 ? null : `${left} delivery connections are open without a member`;
+    const orphanedLinks = this.coordinatorGroup.openLinks - connected;
+    return orphanedLinks === 0
+      ? null
+      : `${orphanedLinks} delivery connections are open without a member`;
   }
 }
 
@@ -484,8 +493,8 @@ function memberName(p: number): MemberId {
   return p < 26 ? String.fromCharCode(65 + p) : `P${p}`;
 }
 
-/** How often a member disconnected and returned exactly td later. */
-function countReturnsAtTd(events: readonly PersistentEvent[], tdMs: Millis): number {
+/** Counts the reconnections that came exactly td after a disconnection. */
+function countReconnectsAtTd(events: readonly PersistentEvent[], tdMs: Millis): number {
   const leftAt = new Map<number, Millis>();
   let count = 0;
   for (const event of events) {

@@ -78,7 +78,7 @@ export function withParts(parts: Partial<CoordinatorParts>): PersistentFactories
 export const PERSISTENT_LIVENESS_MS = 60_000;
 
 /** Slightly less than the protocol accepts. */
-const LARGEST_PAYLOAD_BYTES = 1_000_000;
+const MAX_SIMULATED_PAYLOAD_BYTES = 1_000_000;
 
 const LOAD_KNOBS = {
   participants: setting("--participants", count(1, 100), 3, "Number of participants"),
@@ -108,7 +108,7 @@ const LOAD_KNOBS = {
   ),
   payloadBytes: setting(
     "--payload",
-    bytes(0, LARGEST_PAYLOAD_BYTES),
+    bytes(0, MAX_SIMULATED_PAYLOAD_BYTES),
     100,
     "Largest size of a message, in bytes or as in 64KiB; sizes are random",
   ),
@@ -315,7 +315,7 @@ export const PERSISTENT_FAULT_KNOBS = {
     ...FAULT_PERIOD_KNOB,
     default: 5000,
     help: "How long faults occur; after that, everything heals (default: as long as there are " +
-      "messages to send, but at least 5s)",
+      "messages to send, but at least 100ms)",
   },
   livenessMs: setting(
     "--liveness",
@@ -345,7 +345,7 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
   ...NO_REPLICATION_FAULTS,
 });
 
-/** The number of faults that occurred in a run. */
+/** The number of faults that occurred in a run. The names are part of the `--json` output. */
 export interface PersistentFaultCounts extends ReplicationFaultCounts {
   /** Connections that broke. */
   broken: number;
@@ -374,7 +374,7 @@ export interface PersistentFaultCounts extends ReplicationFaultCounts {
   paused: number;
   /** Periods in which a participant couldn't write its log. */
   diskFailures: number;
-  /** Second processes with the ID of a member. */
+  /** Duplicate processes that were started with the ID of a member. */
   twins: number;
   /** Batches that the store couldn't commit. */
   failedCommits: number;
@@ -411,12 +411,12 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
   };
 }
 
-const LIMITS = Object.keys(COORDINATOR_LIMITS) as (keyof CoordinatorLimits)[];
+const LIMIT_NAMES = Object.keys(COORDINATOR_LIMITS) as (keyof CoordinatorLimits)[];
 
 /** Returns the coordinator limits that a run overrides. */
 export function overriddenLimits(options: PersistentSimulationOptions): Partial<CoordinatorLimits> {
   const limits: Partial<Record<keyof CoordinatorLimits, number>> = {};
-  for (const name of LIMITS) {
+  for (const name of LIMIT_NAMES) {
     const limit = options[name];
     if (limit !== undefined) limits[name] = limit;
   }

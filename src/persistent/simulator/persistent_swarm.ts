@@ -13,7 +13,7 @@ import {
 import { NO_REPLICATION_FAULTS } from "./replication/replication_options.ts";
 import { REQUEST_LIFETIME_HEARTBEATS } from "./simulated_requests.ts";
 
-/** Separate from the streams that the run itself uses. */
+/** The PRNG streams for drawing options; distinct from those that the run itself uses. */
 const STREAM = { run: 6, firewalls: 9, late: 21, store: 22 } as const;
 
 /** A message rarely takes longer than this multiple of the mean delay. */
@@ -25,32 +25,32 @@ export const DELAY_TAIL_FACTOR = 20;
  */
 export function drawPersistentRun(seed: number): PersistentSimulationOptions {
   const random = new Random([seed, STREAM.run]);
-  const isOn = (probability = 0.6) => random.chance(probability);
+  const chance = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
-  // Without a tail and on a grid of whole milliseconds, many times coincide exactly.
-  const isExact = isOn(0.4);
+  // Without a random delay and on a grid of whole milliseconds, many times coincide exactly.
+  const isOnGrid = chance(0.4);
   // Most runs are short. In the others, a process may be down for a long time.
-  const isLong = isOn(0.08);
+  const isLong = chance(0.08);
   const faults = {
-    ...drawFaults(random, { isExact, isLong }),
+    ...drawFaults(random, { isOnGrid, isLong }),
     ...drawFirewalls(new Random([seed, STREAM.firewalls])),
     ...drawLateRequests(new Random([seed, STREAM.late])),
     ...drawStoreLosses(new Random([seed, STREAM.store])),
   };
   const run = {
     seed,
-    participants: isOn(0.99) ? 2 + random.below(3) : 1,
-    tdMs: isOn(0.15) ? 0 : isOn(0.2) ? 1 + random.below(10) : 10 + random.below(1000),
+    participants: chance(0.99) ? 2 + random.below(3) : 1,
+    tdMs: chance(0.15) ? 0 : chance(0.2) ? 1 + random.below(10) : 10 + random.below(1000),
     messages: 5 + random.below(36),
     intervalMinMs: 0,
     intervalMaxMs: between(1, isLong ? 1000 : 100),
-    gridMs: isExact ? 1 + random.below(5) : 0,
-    payloadBytes: isOn(0.2) ? 60 : 12,
-    disconnectRate: isOn(0.8) ? between(0, 0.3) : 0,
-    deregisterRate: isOn(0.5) ? between(0, 0.1) : 0,
-    syncMaxMs: isOn() ? between(0, 20) : 0,
-    windowMessages: isOn(0.4) ? 1 + random.below(8) : 256,
-    pushPauseMs: isOn() ? between(0, 5) : 0,
+    gridMs: isOnGrid ? 1 + random.below(5) : 0,
+    payloadBytes: chance(0.2) ? 60 : 12,
+    disconnectRate: chance(0.8) ? between(0, 0.3) : 0,
+    deregisterRate: chance(0.5) ? between(0, 0.1) : 0,
+    syncMaxMs: chance() ? between(0, 20) : 0,
+    windowMessages: chance(0.4) ? 1 + random.below(8) : 256,
+    pushPauseMs: chance() ? between(0, 5) : 0,
     ...drawLimits(random, faults),
     faults,
     faultPeriodMs: isLong ? between(10_000, 20_000) : between(500, 6000),
@@ -102,31 +102,31 @@ function drawFirewalls(random: Random): FirewallFaults {
 
 function drawFaults(
   random: Random,
-  { isExact, isLong }: { readonly isExact: boolean; readonly isLong: boolean },
+  { isOnGrid, isLong }: { readonly isOnGrid: boolean; readonly isLong: boolean },
 ): Omit<PersistentFaults, keyof (FirewallFaults & LateRequests & StoreLosses)> {
-  const isOn = (probability = 0.6) => random.chance(probability);
+  const chance = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const maybeUpTo = (max: number, probability?: number) =>
-    isOn(probability) ? 1 + random.below(max) : 0;
-  const delayMinMs = isExact ? random.below(4) : between(0, 20);
-  const hasTail = !isExact && isOn();
+    chance(probability) ? 1 + random.below(max) : 0;
+  const delayMinMs = isOnGrid ? random.below(4) : between(0, 20);
+  const hasTail = !isOnGrid && chance();
   return {
     delayMinMs,
     delayMeanMs: hasTail ? delayMinMs + between(0, 30) : delayMinMs,
-    breakRate: isOn() ? between(0, 0.05) : 0,
-    silentBreakRate: isOn(0.4) ? between(0, 0.5) : 0,
+    breakRate: chance() ? between(0, 0.05) : 0,
+    silentBreakRate: chance(0.4) ? between(0, 0.5) : 0,
     cuts: maybeUpTo(3, 0.3),
     cutMaxMs: between(1, 3000),
-    repeatRate: isOn() ? between(0, 0.3) : 0,
+    repeatRate: chance() ? between(0, 0.3) : 0,
     coordinatorCrashes: maybeUpTo(6),
     participantCrashes: maybeUpTo(6),
-    repeatCrashRate: isOn(0.5) ? 0.5 : 0,
+    repeatCrashRate: chance(0.5) ? 0.5 : 0,
     downMaxMs: isLong ? 20_000 : between(1, 1500),
-    clockStepMaxMs: isOn(0.4) ? between(0, 10_000) : 0,
+    clockStepMaxMs: chance(0.4) ? between(0, 10_000) : 0,
     coordinatorSleeps: maybeUpTo(3, 0.3),
     sleepMaxMs: between(1, 5000),
     pauses: maybeUpTo(3),
-    pauseMaxMs: isOn(0.2) ? 6000 : between(1, 1000),
+    pauseMaxMs: chance(0.2) ? 6000 : between(1, 1000),
     storeFailures: maybeUpTo(2, 0.3),
     storeFailureMaxMs: between(1, 500),
     diskFailures: maybeUpTo(3, 0.4),

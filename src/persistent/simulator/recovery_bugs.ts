@@ -46,7 +46,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
       "member whose last message was pruned isn't notified, and misses the messages that reuse " +
       "its numbers",
     caughtBy: "loss",
-    makers: withHistory((history) => ({ ...history, epochs: [] })),
+    makers: withAlteredHistory((history) => ({ ...history, epochs: [] })),
   },
   {
     // correct: after a restore, a log continues from the last point where it agrees with the store
@@ -98,12 +98,12 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
     explanation:
       "a member skips messages that were deleted from the store, and its log doesn't record the loss",
     caughtBy: "promised",
-    makers: withHistory((history) => ({ ...history, deletions: [] })),
+    makers: withAlteredHistory((history) => ({ ...history, deletions: [] })),
   },
 ];
 
 /** Returns the real protocol, but changes the history that logs are compared with. */
-function withHistory(change: (history: History) => History): PersistentFactories {
+function withAlteredHistory(change: (history: History) => History): PersistentFactories {
   class PartialRecovery extends Recovery {
     override get timeline(): Timeline {
       const { store, history } = super.timeline;
@@ -114,7 +114,8 @@ function withHistory(change: (history: History) => History): PersistentFactories
 }
 
 /**
- * Returns the real protocol, but the matching logs don't correct the members of a restored store.
+ * Returns the real protocol, except that logs matching `isIgnored` don't correct the members of a
+ * restored store.
  */
 function ignoringLogs(isIgnored: (position: LogPosition) => boolean): PersistentFactories {
   class TrustingRecovery extends Recovery {
@@ -160,14 +161,14 @@ class RewindingParticipant extends Participant {
   }
 
   override answered(reply: Reply): LogUpdate {
-    return super.answered(reply.type === "ok" && reply.history ? this.#strip(reply) : reply);
+    return super.answered(reply.type === "ok" && reply.history ? this.#stripHistory(reply) : reply);
   }
 
   override open(link: number, args: OpenParams, now: Millis): OpenResult {
-    return super.open(link, this.#strip(args), now);
+    return super.open(link, this.#stripHistory(args), now);
   }
 
-  #strip<T extends Timeline>(timeline: T): T {
+  #stripHistory<T extends Timeline>(timeline: T): T {
     const isRenamed = this.#store !== null && this.#store !== timeline.store;
     this.#store = timeline.store;
     return isRenamed ? { ...timeline, history: undefined } : timeline;

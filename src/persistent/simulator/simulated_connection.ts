@@ -66,10 +66,10 @@ export class SimulatedTcpNetwork {
   /** The longest one-way delay so far, excluding cuts. */
   longestMs: Millis = 0;
   /** Until when each direction is cut, by participant machine. */
-  readonly #toCoordinator: Millis[] = [];
-  readonly #fromCoordinator: Millis[] = [];
+  readonly #toCoordinatorCutUntil: Millis[] = [];
+  readonly #fromCoordinatorCutUntil: Millis[] = [];
   /** Until when each coordinator is cut off from all participants. */
-  readonly #coordinators: Millis[] = [];
+  readonly #coordinatorCutUntil: Millis[] = [];
   readonly #random: Random;
   #faults: PersistentFaults;
 
@@ -93,25 +93,25 @@ export class SimulatedTcpNetwork {
 
   /** Cuts the given directions of a machine's path until `until`. */
   cut(machine: MachineNumber, { toCoordinator, fromCoordinator }: Cut, until: Millis): void {
-    if (toCoordinator) this.#toCoordinator[machine] = until;
-    if (fromCoordinator) this.#fromCoordinator[machine] = until;
+    if (toCoordinator) this.#toCoordinatorCutUntil[machine] = until;
+    if (fromCoordinator) this.#fromCoordinatorCutUntil[machine] = until;
   }
 
   /** Cuts a coordinator off from all participants until `until`. */
   cutOff(coordinator: number, until: Millis): void {
-    this.#coordinators[coordinator] = until;
+    this.#coordinatorCutUntil[coordinator] = until;
   }
 
   /** Draws the arrival time of a message that is sent now. */
   arrivalMs({ machine, coordinator }: Endpoints, isToCoordinator: boolean): Millis {
-    const delayMs = this.#delayMs();
+    const delayMs = this.#drawDelayMs();
     if (delayMs > this.longestMs) this.longestMs = delayMs;
-    const cuts = isToCoordinator ? this.#toCoordinator : this.#fromCoordinator;
-    const cutUntil = Math.max(cuts[machine] ?? 0, this.#coordinators[coordinator] ?? 0);
+    const cuts = isToCoordinator ? this.#toCoordinatorCutUntil : this.#fromCoordinatorCutUntil;
+    const cutUntil = Math.max(cuts[machine] ?? 0, this.#coordinatorCutUntil[coordinator] ?? 0);
     return Math.max(this.time.nowMs, cutUntil) + delayMs;
   }
 
-  #delayMs(): Millis {
+  #drawDelayMs(): Millis {
     const { delayMinMs, delayMeanMs } = this.#faults;
     if (delayMeanMs <= delayMinMs) return delayMinMs;
     return delayMinMs + this.#random.exponential(delayMeanMs - delayMinMs);
@@ -222,16 +222,16 @@ export class SimulatedConnection<ToCaller, ToCallee> {
       this.#net.counts.broken++;
       this.#net.time.after(breaksAfterMs, () => this.break());
     }
-    this.#arrive(to, () => to.end.receive(message));
+    this.#transmit(to, () => to.end.receive(message));
   }
 
   #close(from: Side<unknown>, to: Side<unknown>): void {
     if (from.isClosed) return;
     from.isClosed = true;
-    this.#arrive(to, () => this.#finish(to));
+    this.#transmit(to, () => this.#finish(to));
   }
 
-  #arrive(to: Side<unknown>, action: () => void): void {
+  #transmit(to: Side<unknown>, action: () => void): void {
     const { time, firewalls } = this.#net;
     const block = this.#isBroken ? null : firewalls.blockOf(this.#route, this.#epoch);
     if (block === "reject") this.#route.onRejected?.();

@@ -60,7 +60,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly #random: Random;
   readonly #makers: PersistentFactories;
   /** The offset of the machine's clock. */
-  #wallAheadMs: Millis;
+  #clockOffsetMs: Millis;
   /** Null while the process is down. */
   #process: Incarnation | null = null;
   /** A planned crash, after `left` more steps of kind `step`, or of any kind if that is null. */
@@ -83,7 +83,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#world = world;
     this.#random = random;
     this.#makers = makers;
-    this.#wallAheadMs = 1_000_000 + random.below(1_000_000);
+    this.#clockOffsetMs = 1_000_000 + random.below(1_000_000);
     this.store.host = {
       beforeCommit: () => this.#step("commit"),
       committed: () => this.#onCommitted(),
@@ -120,10 +120,10 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   start(clockStepMs: Millis): void {
     const { time, options } = this.#world;
     if (clockStepMs !== 0) this.#world.counts.clockSteps++;
-    this.#wallAheadMs += clockStepMs;
+    this.#clockOffsetMs += clockStepMs;
     this.#isDead = false;
-    const isFirst = this.#lastId === 0;
-    const wallMs = time.nowMs + this.#wallAheadMs;
+    const isFirstStart = this.#lastId === 0;
+    const wallMs = time.nowMs + this.#clockOffsetMs;
     this.operator.runJobs(wallMs);
     const clockMs = Math.max(wallMs, this.store.latestTime);
     const pendingDials: (() => void)[] = [];
@@ -162,7 +162,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     };
     this.#process = incarnation;
     this.#lastId++;
-    if (!isFirst) {
+    if (!isFirstStart) {
       this.#world.observe({ event: "restart", at: this.clockMs });
       this.#world.waitTracker.restarted();
       this.#markAvailable();
@@ -265,7 +265,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   // --- turns
 
   /** Handles an input immediately, and ends the turn soon. */
-  #input(incarnation: Incarnation, handle: (core: Coordinator, now: Millis) => void): void {
+  #handleInput(incarnation: Incarnation, handle: (core: Coordinator, now: Millis) => void): void {
     if (this.#process !== incarnation || this.#isDead) return;
     handle(incarnation.core, this.#hostNow());
     this.#endTurnSoon();
@@ -318,14 +318,14 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#step("committed");
   }
 
-  /** Records changes to a member that it didn't request. */
+  /** Records membership changes that the member didn't request. */
   #onSaved(id: MemberId, record: MemberRecord | null): void {
     if (this.#request !== null) {
       const { lastSeq } = this.store;
       const event = reconciledEvent(this.#world, this.#request, { id, record, lastSeq });
       if (event !== null) this.#observe(event);
     } else if (this.#isTicking && record?.state === "offline") {
-      this.#observe({ event: "givenUp", member: this.#world.numberOf(id), at: this.clockMs });
+      this.#observe({ event: "markedOffline", member: this.#world.numberOf(id), at: this.clockMs });
     }
   }
 
@@ -342,17 +342,20 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   accept(connection: RequestConnection): ConnectionEnd<Request> | null {
     const incarnation = this.#process;
     if (incarnation === null) return null;
-    const number = ++this.#lastId;
+    const connectionId = ++this.#lastId;
     return {
       receive: (request) => {
         // An idle connection is reset when it is used after a crash.
         if (this.#process !== incarnation) return connection.closeCallee();
-        incarnation.connections.set(number, connection);
+        incarnation.connections.set(connectionId, connection);
         this.#gate.run(() =>
-          this.#input(incarnation, (core, now) => this.#handle(core, number, request, now))
+          this.#handleInput(
+            incarnation,
+            (core, now) => this.#handle(core, connectionId, request, now),
+          )
         );
       },
-      closed: () => incarnation.connections.delete(number),
+      closed: () => incarnation.connections.delete(connectionId),
     };
   }
 
@@ -404,21 +407,21 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
       whenRunning: (action) => this.#gate.run(action),
-      received: (served, answer) =>
-        this.#input(owner(), (core, now) => {
-          if (answer.type === "opened") return this.#onOpened(served, answer, now);
-          this.#observeAlive(served.id, served.session);
-          core.acknowledged(served.link, answer.seq, now);
+      received: (linkInfo, answer) =>
+        this.#handleInput(owner(), (core, now) => {
+          if (answer.type === "opened") return this.#onOpened(linkInfo, answer, now);
+          this.#observeAlive(linkInfo.id, linkInfo.session);
+          core.acknowledged(linkInfo.link, answer.seq, now);
         }),
-      failed: (served, isGone) =>
-        this.#input(owner(), (core, now) => {
-          this.#observeLost(served);
-          core.linkFailed(served.id, served.session, now, isGone);
+      failed: (linkInfo, hasExited) =>
+        this.#handleInput(owner(), (core, now) => {
+          this.#observeLost(linkInfo);
+          core.linkFailed(linkInfo.id, linkInfo.session, now, hasExited);
         }),
-      closed: (served) =>
-        this.#input(owner(), (core, now) => {
-          this.#observeLost(served);
-          core.linkClosed(served.link, now);
+      closed: (linkInfo) =>
+        this.#handleInput(owner(), (core, now) => {
+          this.#observeLost(linkInfo);
+          core.linkClosed(linkInfo.link, now);
         }),
     });
   }
@@ -445,7 +448,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#world.observe({ event: "lost", member: this.#world.numberOf(id), session });
   }
 
-  /** A heartbeat counts as soon as it arrives. */
+  /** Records a heartbeat, which counts as soon as it arrives. */
   #observeAlive(id: MemberId, session: string): void {
     const member = this.#world.numberOf(id);
     const heartbeat = {
@@ -466,14 +469,14 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#process!.links.deliver(link, messages);
   }
 
-  closeLink(link: number, why: LinkCloseReason): void {
+  closeLink(link: number, reason: LinkCloseReason): void {
     if (!this.#step("deliver")) return;
-    const served = this.#process!.links.close(link, why);
-    if (served === undefined) return;
-    const { session } = served;
-    const member = this.#world.numberOf(served.id);
-    if (why === "silent" || why === "invalid") {
-      this.#world.waitTracker.disconnected(session, why === "silent");
+    const linkInfo = this.#process!.links.close(link, reason);
+    if (linkInfo === undefined) return;
+    const { session } = linkInfo;
+    const member = this.#world.numberOf(linkInfo.id);
+    if (reason === "silent" || reason === "invalid") {
+      this.#world.waitTracker.disconnected(session, reason === "silent");
     } else this.#world.observe({ event: "dismissed", member, session });
   }
 }

@@ -31,14 +31,14 @@ export interface LinksHost {
   /** Runs `action` as soon as the process isn't paused. */
   whenRunning(action: () => void): void;
   /** Called when the participant accepts the connection or sends an acknowledgement. */
-  received(served: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
+  received(linkInfo: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
   /**
-   * Called when the connection couldn't be opened; `isGone` if the participant is known to have
+   * Called when the connection couldn't be opened; `hasExited` if the participant is known to have
    * exited.
    */
-  failed(served: ServedLink, isGone: boolean): void;
+  failed(linkInfo: ServedLink, hasExited: boolean): void;
   /** Called when an open connection has ended. */
-  closed(served: ServedLink): void;
+  closed(linkInfo: ServedLink): void;
 }
 
 interface LinkState extends ServedLink {
@@ -68,40 +68,46 @@ export class SimulatedLinks {
   }
 
   /** Connects to a participant. */
-  connect(link: number, address: Address, open: OpenParams): void {
+  connect(link: number, address: Address, openParams: OpenParams): void {
     const host = this.#host;
-    let isDecided = false;
-    let isGone = false;
+    let isAttemptOver = false;
+    let hasExited = false;
     const fail = () => {
-      isDecided = true;
-      host.failed(served, isGone);
+      isAttemptOver = true;
+      host.failed(linkInfo, hasExited);
     };
     const end: ConnectionEnd<DeliveryAnswer> = {
       receive: (answer) =>
         host.whenRunning(() => {
           if (!this.#links.has(link)) return; // Timed out or closed.
-          if (answer.type === "refused") return void (isGone = true);
-          served.isOpened = isDecided = true;
-          host.received(served, answer);
+          if (answer.type === "refused") return void (hasExited = true);
+          linkInfo.isOpened = isAttemptOver = true;
+          host.received(linkInfo, answer);
         }),
       closed: () =>
         host.whenRunning(() => {
           if (!this.#links.delete(link)) return; // Timed out or closed.
-          if (isDecided) host.closed(served);
+          if (isAttemptOver) host.closed(linkInfo);
           else fail();
         }),
     };
     // A real host asks the kernel, whose answer is reliable.
     const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
-    const onRefused = (refusal: Refusal) => isGone = isProofOfExit(refusal);
-    const connection = callParticipant(this.#world, host.coordinator, address, end, onRefused);
-    const served = { link, id: open.id, session: open.session, connection, isOpened: false };
-    this.#links.set(link, served);
-    connection.sendToCallee({ type: "open", ...open });
+    const onRefused = (refusal: Refusal) => hasExited = isProofOfExit(refusal);
+    const connection = connectToParticipant(this.#world, host.coordinator, address, end, onRefused);
+    const linkInfo = {
+      link,
+      id: openParams.id,
+      session: openParams.session,
+      connection,
+      isOpened: false,
+    };
+    this.#links.set(link, linkInfo);
+    connection.sendToCallee({ type: "open", ...openParams });
     const { heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.#world.options;
     this.#world.time.after(CONNECT_TIMEOUT_HEARTBEATS * heartbeatMs, () =>
       host.whenRunning(() => {
-        if (isDecided) return;
+        if (isAttemptOver) return;
         connection.closeCaller();
         this.#links.delete(link);
         fail();
@@ -113,12 +119,12 @@ export class SimulatedLinks {
   }
 
   /** Sends the reason and closes a connection. Returns the link, unless it was already closed. */
-  close(link: number, why: LinkCloseReason): ServedLink | undefined {
-    const served = this.#links.get(link);
+  close(link: number, reason: LinkCloseReason): ServedLink | undefined {
+    const linkInfo = this.#links.get(link);
     this.#links.delete(link);
-    served?.connection.sendToCallee({ type: "end", why });
-    served?.connection.closeCaller();
-    return served;
+    linkInfo?.connection.sendToCallee({ type: "end", why: reason });
+    linkInfo?.connection.closeCaller();
+    return linkInfo;
   }
 
   /** Closes all connections without a reason. Unless `isClean`, messages in flight are lost. */
@@ -134,7 +140,7 @@ export class SimulatedLinks {
  * Opens a delivery connection. Whether a process is listening only shows when the first message
  * arrives.
  */
-function callParticipant(
+function connectToParticipant(
   world: PersistentWorld,
   coordinator: number,
   address: Address,

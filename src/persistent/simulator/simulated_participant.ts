@@ -64,19 +64,19 @@ export class SimulatedParticipant implements MachineIdentity {
   readonly #random: Random;
   readonly #disk: ParticipantDisk;
   #process: Incarnation | null = null;
-  #requests = 0;
-  #links = 0;
+  #requestCount = 0;
+  #linkCount = 0;
   readonly #heartbeatMs: Millis;
   /** How connections to each of the machine's earlier addresses are blocked. */
   readonly #oldHosts = new Map<string, BlockMode>();
   /** Whether the machine has moved, and no coordinator has reached it since. */
-  #isUnreached = false;
+  #isUnreachable = false;
   /** Whether requests always ask to take over from another process. */
   #alwaysTakesOver = false;
   /** The next fault to inject during a disk failure. */
   #followUpFault: "reset" | "crash" | null = null;
   /** The number of steps before a planned crash; null if none is planned. */
-  #stepsLeft: number | null = null;
+  #stepsUntilCrash: number | null = null;
   /** Called when a planned crash is due. */
   onPlannedCrash: () => void = () => {};
   /** Called when the participant finds itself offline without having asked to be. */
@@ -112,8 +112,8 @@ export class SimulatedParticipant implements MachineIdentity {
   /** Gives the machine a new address. Connections to the old one are blocked by `block`. */
   move(block: BlockMode): void {
     this.#oldHosts.set(this.hostName, block);
-    if (this.#isUnreached) return;
-    this.#isUnreached = true;
+    if (this.#isUnreachable) return;
+    this.#isUnreachable = true;
     this.#world.waitTracker.faultStarted(this.number);
     this.#world.spans.begin("clog", this.number);
   }
@@ -134,7 +134,7 @@ export class SimulatedParticipant implements MachineIdentity {
   /** Ends the fault period. */
   heal(): void {
     this.#alwaysTakesOver = true;
-    this.#stepsLeft = null;
+    this.#stepsUntilCrash = null;
     this.#followUpFault = null;
   }
 
@@ -154,12 +154,12 @@ export class SimulatedParticipant implements MachineIdentity {
    * Crashes the process after `steps` more steps between receiving a message and acknowledging it.
    */
   crashAfter(steps: number): void {
-    if (this.#process !== null) this.#stepsLeft ??= steps;
+    if (this.#process !== null) this.#stepsUntilCrash ??= steps;
   }
 
   #step(): void {
-    if (this.#stepsLeft === null || this.#stepsLeft-- > 0) return;
-    this.#stepsLeft = null;
+    if (this.#stepsUntilCrash === null || this.#stepsUntilCrash-- > 0) return;
+    this.#stepsUntilCrash = null;
     this.onPlannedCrash();
   }
 
@@ -170,12 +170,12 @@ export class SimulatedParticipant implements MachineIdentity {
     const makers = this.#world.options.makers!;
     const { heartbeatMs } = this.#world.options;
     const gate = new PauseGate();
-    const asProcess = (action: () => void) => gate.run(action);
+    const whenRunning = (action: () => void) => gate.run(action);
     const incarnation: Incarnation = {
       core: makers.makeParticipant(this.id, this.#disk.durable, heartbeatMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
-      requests: new SimulatedRequests(this.#world, this.#random, this, asProcess),
+      requests: new SimulatedRequests(this.#world, this.#random, this, whenRunning),
       timer: new DeadlineTimer(
         this.#world.time,
         () => gate.run(() => this.#acknowledgeSoon(incarnation)),
@@ -193,7 +193,7 @@ export class SimulatedParticipant implements MachineIdentity {
     if (incarnation.gate.isPaused) this.#world.waitTracker.faultEnded(this.number);
     incarnation.gate.crash();
     this.#process = null;
-    this.#stepsLeft = null;
+    this.#stepsUntilCrash = null;
     this.#followUpFault = null;
     this.#disk.crash();
     const isClean = this.#random.chance(0.5);
@@ -234,9 +234,9 @@ export class SimulatedParticipant implements MachineIdentity {
       if (incarnation.core.refusal(name) !== null) return onOutcome("refused");
       const request = incarnation.core.command(
         this.#makeCommand(incarnation, name, payload),
-        `${this.host}-${++this.#requests}`,
+        `${this.host}-${++this.#requestCount}`,
       );
-      this.#world.observe({ event: "asked", member: this.number, request: request.request });
+      this.#world.observe({ event: "requested", member: this.number, request: request.request });
       const onAnswer = (reply: Reply | null) =>
         this.#onReply(incarnation, request, reply, onOutcome);
       incarnation.requests.send(request, onAnswer);
@@ -295,7 +295,7 @@ export class SimulatedParticipant implements MachineIdentity {
     const { core, links } = incarnation;
     if (core.state !== "online" || links.values().some((link) => !link.isBroken)) return;
     // A real host closes a connection on which the coordinator's heartbeats have stopped.
-    for (const link of links.keys()) this.#drop(incarnation, link);
+    for (const link of links.keys()) this.#closeLink(incarnation, link);
     const { changes } = core;
     this.#world.queryStatus(this, (member) =>
       incarnation.gate.run(() => {
@@ -306,16 +306,20 @@ export class SimulatedParticipant implements MachineIdentity {
   }
 
   /**
-   * Listens at the machine's current address, and notifies the coordinator if it has a different
-   * one. The next status check retries.
+   * Listens at the machine's current address, and notifies the coordinator if its record has a
+   * different address. The next status check retries.
    */
-  #reportAddress(incarnation: Incarnation, known: Address): void {
+  #reportAddress(incarnation: Incarnation, coordinatorView: Address): void {
     const { core } = incarnation;
     const { changes } = core;
     incarnation.address = { host: this.hostName, port: incarnation.address.port };
-    const request = core.move(incarnation.address, known, `${this.host}-${this.#requests + 1}`);
+    const request = core.move(
+      incarnation.address,
+      coordinatorView,
+      `${this.host}-${this.#requestCount + 1}`,
+    );
     if (request === null) return;
-    this.#requests++;
+    this.#requestCount++;
     incarnation.requests.sendOnce(request, (reply) => {
       if (reply.type === "ok" || reply.standing === undefined) return;
       core.applyStatus(reply.standing, changes);
@@ -329,12 +333,12 @@ export class SimulatedParticipant implements MachineIdentity {
     const incarnation = this.#process;
     if (!incarnation?.core.isListening) return null;
     if (incarnation.address.host !== host || incarnation.address.port !== port) return null;
-    if (this.#isUnreached) {
-      this.#isUnreached = false;
+    if (this.#isUnreachable) {
+      this.#isUnreachable = false;
       this.#world.waitTracker.faultEnded(this.number);
       this.#world.spans.end("clog", this.number);
     }
-    const link = ++this.#links;
+    const link = ++this.#linkCount;
     incarnation.links.set(link, connection);
     return {
       receive: (message) => incarnation.gate.run(() => this.#receive(incarnation, link, message)),
@@ -357,9 +361,9 @@ export class SimulatedParticipant implements MachineIdentity {
               ? answer
               : { type: "opened", logged: message.after, diverged: answer.position },
           );
-          return this.#drop(incarnation, link);
+          return this.#closeLink(incarnation, link);
         }
-        if (answer.replaces !== null) this.#drop(incarnation, answer.replaces);
+        if (answer.replaces !== null) this.#closeLink(incarnation, answer.replaces);
         this.#disk.write(answer.update.markers);
         const { logged } = answer;
         const { written } = this.#disk;
@@ -369,12 +373,12 @@ export class SimulatedParticipant implements MachineIdentity {
         return incarnation.timer.fireBy(incarnation.core.deadline);
       }
       case "deliver": {
-        const fresh = core.deliver(link, message.messages);
-        if (fresh === null) return this.#drop(incarnation, link);
-        for (const { seq, at } of fresh) {
-          this.#world.observe({ event: "taken", member: this.number, seq, at });
+        const newMessages = core.deliver(link, message.messages);
+        if (newMessages === null) return this.#closeLink(incarnation, link);
+        for (const { seq, at } of newMessages) {
+          this.#world.observe({ event: "accepted", member: this.number, seq, at });
         }
-        this.#disk.write(fresh);
+        this.#disk.write(newMessages);
         // Only a participant with a planted bug has anything to acknowledge yet.
         this.#acknowledge(incarnation);
         this.#step();
@@ -389,7 +393,7 @@ export class SimulatedParticipant implements MachineIdentity {
     }
   }
 
-  #drop(incarnation: Incarnation, link: number): void {
+  #closeLink(incarnation: Incarnation, link: number): void {
     incarnation.links.get(link)?.closeCallee();
     incarnation.links.delete(link);
     incarnation.core.linkClosed(link, null);
@@ -398,7 +402,7 @@ export class SimulatedParticipant implements MachineIdentity {
   #injectReset(incarnation: Incarnation, link: number): void {
     if (this.#followUpFault !== "reset" || !this.#disk.hasUnsynced) return;
     this.#followUpFault = "crash";
-    this.#drop(incarnation, link);
+    this.#closeLink(incarnation, link);
   }
 
   #injectCrash(incarnation: Incarnation): void {
@@ -424,7 +428,7 @@ export class SimulatedParticipant implements MachineIdentity {
     });
   }
 
-  /** Sends a due acknowledgement, now or slightly later, which leaves room for a crash. */
+  /** Sends a due acknowledgement, now or slightly later, so that a crash can happen in between. */
   #acknowledgeSoon(incarnation: Incarnation): void {
     if (this.#random.chance(0.5)) return this.#acknowledge(incarnation);
     this.#world.time.after(1, () => incarnation.gate.run(() => this.#acknowledge(incarnation)));

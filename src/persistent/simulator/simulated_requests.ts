@@ -23,15 +23,14 @@ import {
  * The number of attempts, each with a timeout of one heartbeat interval. A paused process makes
  * fewer.
  */
-const ATTEMPTS = 8;
+const MAX_ATTEMPTS = 8;
 /** The delay between attempts, in heartbeat intervals. */
-const RETRY_SHARE = 0.1;
+const RETRY_DELAY_HEARTBEATS = 0.1;
 
 /** How long a granted request may arrive again, in heartbeat intervals. */
-export const REQUEST_LIFETIME_HEARTBEATS: number = ATTEMPTS * (1 + RETRY_SHARE) + 2;
+export const REQUEST_LIFETIME_HEARTBEATS: number = MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) + 2;
 
-/** The resolution of virtual time. */
-const MICRO_MS: Millis = 0.001;
+const TIME_RESOLUTION_MS: Millis = 0.001;
 
 /** The caller's side of a connection whose reply is ignored. */
 const IGNORE_REPLY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {} };
@@ -74,25 +73,25 @@ export class SimulatedRequests {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #machine: RequestSource;
-  readonly #asProcess: (action: () => void) => void;
+  readonly #whenRunning: (action: () => void) => void;
   readonly #heartbeatMs: Millis;
   /** The persistent connection for `msend`; null until the next `msend` opens it. */
-  #persistent: Channel | null = null;
+  #persistentChannel: Channel | null = null;
   #exchange: Exchange | null = null;
   /** Whether the timeout timer is running, for this exchange or an earlier one. */
   #isTimerSet = false;
 
-  /** @param asProcess Runs an action once the process isn't paused; never, if it has crashed. */
+  /** @param whenRunning Runs an action once the process isn't paused; never, if it has crashed. */
   constructor(
     world: PersistentWorld,
     random: Random,
     machine: RequestSource,
-    asProcess: (action: () => void) => void,
+    whenRunning: (action: () => void) => void,
   ) {
     this.#world = world;
     this.#random = random;
     this.#machine = machine;
-    this.#asProcess = asProcess;
+    this.#whenRunning = whenRunning;
     this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   }
 
@@ -103,11 +102,12 @@ export class SimulatedRequests {
   send(request: Request, onAnswer: (reply: Reply | null) => void): void {
     if (request.type !== "msend") {
       // The next message must not overtake this request, so it needs a new token.
-      this.#persistent?.connection.releaseCaller();
-      this.#persistent = null;
+      this.#persistentChannel?.connection.releaseCaller();
+      this.#persistentChannel = null;
     }
-    const giveUpAt = this.#world.time.nowMs + ATTEMPTS * (1 + RETRY_SHARE) * this.#heartbeatMs;
-    this.#attempt({ request, giveUpAt, onAnswer }, this.#persistent);
+    const deadline = this.#world.time.nowMs +
+      MAX_ATTEMPTS * (1 + RETRY_DELAY_HEARTBEATS) * this.#heartbeatMs;
+    this.#attempt({ request, giveUpAt: deadline, onAnswer }, this.#persistentChannel);
   }
 
   /** Sends a request once, on a separate connection. There may be no reply. */
@@ -116,7 +116,7 @@ export class SimulatedRequests {
     const connection = this.#connect(this.#machine.coordinator, {
       ...IGNORE_REPLY,
       receive: (reply) =>
-        this.#asProcess(() => {
+        this.#whenRunning(() => {
           if (fence.mustRetry(reply)) return connection.sendToCallee(fence.stamp(request));
           connection.releaseCaller();
           onAnswer(reply);
@@ -131,15 +131,15 @@ export class SimulatedRequests {
 
   // --- attempts
 
-  /** Sends a request on the channel `open`, or on a new one if that is null. */
-  #attempt(pending: PendingRequest, open: Channel | null): void {
+  /** Sends a request on `openChannel`, or on a new channel if that is null. */
+  #attempt(pending: PendingRequest, openChannel: Channel | null): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
     if (time.nowMs > pending.giveUpAt) {
-      this.#persistent = null;
+      this.#persistentChannel = null;
       return pending.onAnswer(null);
     }
-    const channel = open ?? this.#open();
-    if (pending.request.type === "msend") this.#persistent = channel;
+    const channel = openChannel ?? this.#openChannel();
+    if (pending.request.type === "msend") this.#persistentChannel = channel;
     const sent = channel.fence.stamp(pending.request);
     const exchange = { pending, channel, sent, sentAt: time.nowMs, isInFlight: true };
     this.#exchange = exchange;
@@ -153,13 +153,13 @@ export class SimulatedRequests {
     this.#awaitAnswer();
   }
 
-  #open(): Channel {
+  #openChannel(): Channel {
     const { coordinator } = this.#machine;
     const end: ConnectionEnd<Reply> = {
-      receive: (reply) => this.#asProcess(() => this.#receive(channel, reply)),
+      receive: (reply) => this.#whenRunning(() => this.#receive(channel, reply)),
       closed: () =>
-        this.#asProcess(() => {
-          if (this.#persistent === channel) this.#persistent = null;
+        this.#whenRunning(() => {
+          if (this.#persistentChannel === channel) this.#persistentChannel = null;
           if (this.#exchange?.channel === channel) this.#retry(this.#exchange);
         }),
     };
@@ -176,9 +176,9 @@ export class SimulatedRequests {
     this.#exchange = null;
     this.#world.waitTracker.answered(this.#machine.number, exchange.sentAt);
     if (channel.fence.mustRetry(reply)) return this.#attempt(exchange.pending, channel);
-    if (channel !== this.#persistent) channel.connection.releaseCaller();
+    if (channel !== this.#persistentChannel) channel.connection.releaseCaller();
     const { repeatRate } = this.#world.options.faults;
-    if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#repeat(exchange);
+    if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#sendDuplicate(exchange);
     exchange.pending.onAnswer(reply);
   }
 
@@ -188,12 +188,14 @@ export class SimulatedRequests {
     this.#isTimerSet = true;
     const { time, waitTracker } = this.#world;
     time.at(this.#exchange!.sentAt + this.#heartbeatMs, () =>
-      this.#asProcess(() => {
+      this.#whenRunning(() => {
         this.#isTimerSet = false;
         const exchange = this.#exchange;
         if (exchange === null) return;
         const { sentAt, channel } = exchange;
-        if (time.nowMs - sentAt < this.#heartbeatMs - MICRO_MS) return this.#awaitAnswer();
+        if (time.nowMs - sentAt < this.#heartbeatMs - TIME_RESOLUTION_MS) {
+          return this.#awaitAnswer();
+        }
         if (!channel.connection.isBroken) waitTracker.answered(this.#machine.number, sentAt);
         this.#retry(exchange);
       }));
@@ -205,13 +207,13 @@ export class SimulatedRequests {
     this.#abandon(exchange);
     this.#machine.coordinator = (this.#machine.coordinator + 1) % coordinators;
     const next = () => this.#attempt(exchange.pending, null);
-    time.after(RETRY_SHARE * this.#heartbeatMs, () => this.#asProcess(next));
+    time.after(RETRY_DELAY_HEARTBEATS * this.#heartbeatMs, () => this.#whenRunning(next));
   }
 
   /** Ends an exchange without a reply. A request in flight is lost, or arrives late. */
   #abandon(exchange: Exchange): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
-    this.#exchange = this.#persistent = null;
+    this.#exchange = this.#persistentChannel = null;
     exchange.channel.connection.break();
     const mayBeLate = exchange.isInFlight && lateRate > 0 && time.nowMs < this.#faultsEndAt;
     if (mayBeLate && this.#random.chance(0.5)) this.#delay(exchange);
@@ -227,15 +229,15 @@ export class SimulatedRequests {
   #delay(exchange: Exchange): void {
     const { time, counts, options: { faults } } = this.#world;
     exchange.isInFlight = false;
-    const longestMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
-    time.after(this.#random.between(0, longestMs), () => {
+    const maxDelayMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
+    time.after(this.#random.between(0, maxDelayMs), () => {
       counts.lateRequests++;
       this.#connect(exchange.channel.coordinator, IGNORE_REPLY).sendToCallee(exchange.sent);
     });
   }
 
   /** Delivers a request again, some time after it was granted. */
-  #repeat({ sent }: Exchange): void {
+  #sendDuplicate({ sent }: Exchange): void {
     this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
       this.#world.counts.repeated++;
       this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(sent);

@@ -25,23 +25,23 @@ export class SimulatedStore extends MemoryMessageLog {
   host: StoreHost | null = null;
   /** The ranges of messages that the store treats as missing. */
   deletions: readonly Deletion[] = [];
-  #granted: { readonly message: Message | null } | null = null;
+  #pendingGrant: { readonly message: Message | null } | null = null;
 
   /** Returns the grant since the last call, if any. Its message is null for a membership change. */
   takeGranted(): { readonly message: Message | null } | null {
-    const granted = this.#granted;
-    this.#granted = null;
+    const granted = this.#pendingGrant;
+    this.#pendingGrant = null;
     return granted;
   }
 
   override append(message: Message, request: string): void {
     super.append(message, request);
-    this.#granted = { message };
+    this.#pendingGrant = { message };
   }
 
   override remember(request: string, seq: number, at: Millis): void {
     super.remember(request, seq, at);
-    this.#granted = { message: null };
+    this.#pendingGrant = { message: null };
   }
 
   override saveMember(record: MemberRecord): void {
@@ -61,20 +61,20 @@ export class SimulatedStore extends MemoryMessageLog {
 
   override read(after: number, maxMessages: number, maxBytes: number): Message[] {
     if (this.deletions.length === 0) return super.read(after, maxMessages, maxBytes);
-    const first = this.#nextKept(Math.max(after + 1, super.firstSince(-Infinity)));
+    const first = this.#nextUndeletedSeq(Math.max(after + 1, super.firstSince(-Infinity)));
     const messages = super.read(first - 1, maxMessages, maxBytes);
-    const gap = messages.findIndex(({ seq }) => this.#nextKept(seq) !== seq);
+    const gap = messages.findIndex(({ seq }) => this.#nextUndeletedSeq(seq) !== seq);
     return gap < 0 ? messages : messages.slice(0, gap);
   }
 
   override firstSince(at: Millis): number {
-    return this.#nextKept(super.firstSince(at));
+    return this.#nextUndeletedSeq(super.firstSince(at));
   }
 
   /** Returns the lowest number from `seq` on that isn't deleted. */
-  #nextKept(seq: number): number {
+  #nextUndeletedSeq(seq: number): number {
     const deletion = this.deletions.find(({ first, last }) => first <= seq && seq <= last);
-    return deletion === undefined ? seq : this.#nextKept(deletion.last + 1);
+    return deletion === undefined ? seq : this.#nextUndeletedSeq(deletion.last + 1);
   }
 
   override copyFrom(other: SimulatedStore): void {

@@ -15,8 +15,8 @@ export class SimulatedUser {
   readonly #random: Random;
   readonly #participant: SimulatedParticipant;
   /** The number of messages still to send. */
-  #remaining: number;
-  #sent = 0;
+  #remainingMessages: number;
+  #sentCount = 0;
   /** Whether a command still awaits its outcome. */
   #isWaiting = false;
   /** Identifies the latest scheduled command, which cancels earlier ones. */
@@ -33,17 +33,17 @@ export class SimulatedUser {
     this.#world = world;
     this.#random = random;
     this.#participant = participant;
-    this.#remaining = world.options.messages;
+    this.#remainingMessages = world.options.messages;
   }
 
   start(): void {
-    this.#scheduleCommand(this.#pauseMs());
+    this.#scheduleCommand(this.#drawPauseMs());
   }
 
   /** Called when the participant's process has restarted. */
   restarted(): void {
     this.#isWaiting = false;
-    this.#scheduleCommand(this.#pauseMs());
+    this.#scheduleCommand(this.#drawPauseMs());
   }
 
   /** Called when the participant has gone offline without a command. */
@@ -62,7 +62,7 @@ export class SimulatedUser {
    */
   heal(): Millis {
     this.#isHealed = true;
-    this.#remaining = Math.min(this.#remaining, 1);
+    this.#remainingMessages = Math.min(this.#remainingMessages, 1);
     if (this.#isWaiting) return 0;
     const delayMs = this.#random.between(0, 2 * this.#world.options.tdMs);
     this.#scheduleCommand(delayMs);
@@ -73,7 +73,7 @@ export class SimulatedUser {
   get isDone(): boolean {
     const { state } = this.#participant;
     if (!this.#isHealed || this.#isWaiting) return false;
-    return (state === "online" && this.#remaining === 0) ||
+    return (state === "online" && this.#remainingMessages === 0) ||
       (state === "deregistered" && !this.#isInDoubt && !this.#hasDuplicate);
   }
 
@@ -82,8 +82,8 @@ export class SimulatedUser {
     const { time, options } = this.#world;
     const { gridMs } = options;
     const atMs = time.nowMs + delayMs;
-    const onGrid = gridMs > 0 ? Math.ceil(atMs / gridMs) * gridMs : atMs;
-    time.at(onGrid, () => {
+    const roundedAtMs = gridMs > 0 ? Math.ceil(atMs / gridMs) * gridMs : atMs;
+    time.at(roundedAtMs, () => {
       if (generation === this.#generation) this.#runCommand();
     });
   }
@@ -105,13 +105,13 @@ export class SimulatedUser {
         return this.#prefersJoin ? "join" : "register";
       case "offline": {
         if (this.#isHealed) return "reconnect";
-        // This must not deregister the other process.
+        // Tests that this request doesn't deregister the duplicate process.
         if (this.#hasDuplicate && this.#random.chance(0.2)) return "deregister";
         if (!this.#random.chance(deregisterRate)) return "reconnect";
         return this.#random.chance(0.5) ? "register" : "deregister";
       }
       case "online": {
-        if (this.#remaining === 0) return null;
+        if (this.#remainingMessages === 0) return null;
         if (this.#isHealed) return "msend";
         if (this.#random.chance(deregisterRate)) return "deregister";
         return this.#random.chance(disconnectRate) ? "disconnect" : "msend";
@@ -122,8 +122,8 @@ export class SimulatedUser {
   }
 
   #nextPayload(): Uint8Array {
-    this.#remaining--;
-    const text = `${this.#participant.host}:${++this.#sent}`;
+    this.#remainingMessages--;
+    const text = `${this.#participant.host}:${++this.#sentCount}`;
     const { payloadBytes } = this.#world.options;
     const length = Math.max(text.length, this.#random.below(payloadBytes + 1));
     return encodeText(text.padEnd(length, "."));
@@ -134,26 +134,29 @@ export class SimulatedUser {
     if (outcome !== "refused") this.#isInDoubt = outcome === "unanswered";
     if (outcome === "refused") this.#prefersJoin = !this.#prefersJoin;
     if (outcome !== "ok") return this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
-    if (this.#isHealed) return this.#scheduleCommand(this.#pauseMs());
-    if (command === "disconnect") return this.#scheduleCommand(this.#absenceMs());
+    if (this.#isHealed) return this.#scheduleCommand(this.#drawPauseMs());
+    if (command === "disconnect") return this.#scheduleCommand(this.#drawOfflineMs());
     // A deregistration must last a while for a restore to undo it.
     const { faults, faultPeriodMs } = this.#world.options;
-    const staysAway = command === "deregister" && faults.restores > 0 && this.#random.chance(0.7);
-    this.#scheduleCommand(staysAway ? this.#random.between(0, faultPeriodMs / 2) : this.#pauseMs());
+    const staysDeregistered = command === "deregister" && faults.restores > 0 &&
+      this.#random.chance(0.7);
+    this.#scheduleCommand(
+      staysDeregistered ? this.#random.between(0, faultPeriodMs / 2) : this.#drawPauseMs(),
+    );
   }
 
-  #pauseMs(): Millis {
+  #drawPauseMs(): Millis {
     if (this.#isHealed) return this.#random.between(0, RETRY_MAX_MS);
     const { intervalMinMs, intervalMaxMs } = this.#world.options;
     return this.#random.between(intervalMinMs, intervalMaxMs);
   }
 
   /**
-   * Draws an absence that the coordinator often measures as td, or a millisecond less or more, if
-   * delays are constant. The reply takes one trip, and the next request three, because it first
-   * asks for a token.
+   * Draws an offline time that the coordinator often measures as exactly td, or a millisecond less
+   * or more, if delays are constant. That accounts for four one-way trips: one for the reply, and
+   * three for the next request, which first asks for a token.
    */
-  #absenceMs(): Millis {
+  #drawOfflineMs(): Millis {
     const { tdMs } = this.#world.options;
     const { delayMinMs } = this.#world.options.faults;
     if (this.#random.chance(0.4)) return this.#random.between(0, 3 * tdMs);

@@ -11,7 +11,7 @@ import type { PersistentWorld } from "./persistent_world.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 
 /** The share of restores that reuse the backup of an earlier restore. */
-const REUSE_SHARE = 0.3;
+const BACKUP_REUSE_SHARE = 0.3;
 
 /** A copy of the store, and the latest change in it. */
 interface Backup {
@@ -24,12 +24,12 @@ export class StoreOperator {
   readonly #random: Random;
   readonly #store: SimulatedStore;
   /** The latest change that the store has made durable. */
-  #last: PersistentEvent | null = null;
+  #lastChange: PersistentEvent | null = null;
   /** The backups to make after the next commit. */
   #dueBackups: Backup[] = [];
   /** The jobs to run before the coordinator restarts. Each gets the machine's clock reading. */
   #jobs: ((now: Millis) => void)[] = [];
-  #restores = 0;
+  #restoreCount = 0;
 
   constructor(world: PersistentWorld, random: Random, store: SimulatedStore) {
     this.#world = world;
@@ -54,7 +54,7 @@ export class StoreOperator {
       });
     const backups: Backup[] = [];
     for (const at of drawTimes(faults.restores)) {
-      const isReused = backups.length > 0 && random.chance(REUSE_SHARE);
+      const isReused = backups.length > 0 && random.chance(BACKUP_REUSE_SHARE);
       const backup = isReused ? backups[random.below(backups.length)]! : this.#planBackup(at);
       backups.push(backup);
       schedule(at, (now) => this.#restore(backup, now));
@@ -64,7 +64,7 @@ export class StoreOperator {
 
   /** Called when the store has committed a batch with these changes. */
   committed(changes: readonly PersistentEvent[]): void {
-    this.#last = changes.at(-1) ?? this.#last;
+    this.#lastChange = changes.at(-1) ?? this.#lastChange;
     if (this.#dueBackups.length > 0) this.#makeBackups();
   }
 
@@ -86,7 +86,7 @@ export class StoreOperator {
   #makeBackups(): void {
     for (const backup of this.#dueBackups.splice(0)) {
       backup.copy.copyFrom(this.#store);
-      backup.last = this.#last;
+      backup.last = this.#lastChange;
     }
   }
 
@@ -101,15 +101,15 @@ export class StoreOperator {
       // A backup only shows where it ends. A marker file next to the store also shows how much was
       // lost.
       const upTo = this.#random.chance(0.5) ? after : Math.max(after, lastSeqBefore);
-      const name = `restored-${++this.#restores}`;
+      const name = `restored-${++this.#restoreCount}`;
       store.edit(() =>
         recordRestore(store, name, { after, upTo }, Math.max(now, store.latestTime))
       );
       counts.recordedRestores++;
     }
     counts.restores++;
-    this.#last = { event: "restored", last, isRecorded };
-    this.#world.observe(this.#last);
+    this.#lastChange = { event: "restored", last, isRecorded };
+    this.#world.observe(this.#lastChange);
     for (const { first, last } of store.deletions) {
       this.#world.observe({ event: "deleted", first, last });
     }

@@ -38,7 +38,8 @@ interface TrackedProcess {
   /** The number of consecutive failed connection attempts. */
   failures: number;
   /**
-   * Whether the coordinator must have counted those failures too. It doesn't while its store fails.
+   * Whether the coordinator must have counted those failures too, which it doesn't while its store
+   * is failing.
    */
   isCounted: boolean;
   /** When the last heartbeat arrived on the current connection; null if none has. */
@@ -52,7 +53,7 @@ export class WaitTracker {
   readonly #net: SimulatedTcpNetwork;
   readonly #bounds: PersistentBounds;
   readonly #processes: TrackedProcess[] = [];
-  readonly #worst = new Map<WaitKind, Wait & { readonly excessMs: Millis }>();
+  readonly #worstWaits = new Map<WaitKind, Wait & { readonly excessMs: Millis }>();
   #lastSeq = 0;
   /** The number of faults that currently affect all processes. */
   #globalFaults = 0;
@@ -65,7 +66,7 @@ export class WaitTracker {
 
   /** For each kind of wait, the worst one relative to its bound. */
   get waits(): Wait[] {
-    return [...this.#worst.values()].map(({ excessMs: _, ...wait }) => wait);
+    return [...this.#worstWaits.values()].map(({ excessMs: _, ...wait }) => wait);
   }
 
   /** Starts tracking a new process that acts for member `owner`. */
@@ -88,44 +89,46 @@ export class WaitTracker {
 
   // --- faults
 
-  /** Records the start of a fault that affects one process, or all if `number` is null. */
-  faultStarted(number: MemberNumber | null): void {
-    if (number === null) this.#globalFaults++;
-    for (const tracked of this.#select(number)) {
+  /** Records the start of a fault that affects one process, or all if `machineNumber` is null. */
+  faultStarted(machineNumber: MemberNumber | null): void {
+    if (machineNumber === null) this.#globalFaults++;
+    for (const tracked of this.#affectedProcesses(machineNumber)) {
       tracked.activeFaults++;
-      if (number === null) {
+      if (machineNumber === null) {
         tracked.redialSince = null;
         tracked.isCounted = false;
       }
     }
   }
 
-  /** Records the end of such a fault. */
-  faultEnded(number: MemberNumber | null): void {
-    if (number === null) this.#globalFaults--;
-    for (const tracked of this.#select(number)) {
+  /** Records the end of a fault. See `faultStarted`. */
+  faultEnded(machineNumber: MemberNumber | null): void {
+    if (machineNumber === null) this.#globalFaults--;
+    for (const tracked of this.#affectedProcesses(machineNumber)) {
       tracked.activeFaults--;
       // A coordinator that was asleep restarts its silence timers.
-      if (number === null && tracked.deadSince !== null) tracked.deadSince = this.#net.time.nowMs;
+      if (machineNumber === null && tracked.deadSince !== null) {
+        tracked.deadSince = this.#net.time.nowMs;
+      }
       this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
     }
   }
 
   /** Records that a delivery connection broke; `isSilent` if neither side is notified. */
-  broken(number: MemberNumber, isSilent: boolean): void {
-    const tracked = this.#processes[number]!;
+  broken(machineNumber: MemberNumber, isSilent: boolean): void {
+    const tracked = this.#processes[machineNumber]!;
     if (isSilent) tracked.deadSince ??= this.#net.time.nowMs;
     tracked.heardAt = null;
     this.#allowRecovery(tracked, this.#bounds.noticeMs);
   }
 
-  #select(number: MemberNumber | null): readonly TrackedProcess[] {
-    return number === null ? this.#processes : [this.#processes[number]!];
+  #affectedProcesses(machineNumber: MemberNumber | null): readonly TrackedProcess[] {
+    return machineNumber === null ? this.#processes : [this.#processes[machineNumber]!];
   }
 
   /**
-   * Suspends the bounds until the coordinator, which redials within `untilDialedMs`, can have
-   * reconnected.
+   * Suspends the bounds until the coordinator has had time to reconnect. It redials within
+   * `untilDialedMs`.
    */
   #allowRecovery(tracked: TrackedProcess, untilDialedMs: Millis): void {
     const { longestMs, time } = this.#net;
@@ -158,7 +161,7 @@ export class WaitTracker {
   /** Records events that have reached the coordinator's disk. */
   granted(events: readonly PersistentEvent[]): void {
     for (const event of events) {
-      if (event.event === "stored") this.#stored(event.seq);
+      if (event.event === "stored") this.#recordStored(event.seq);
       else if (event.event === "register" || event.event === "reconnect") {
         this.#startSession(event.log ?? event.member, event.request);
       } else if ("member" in event) this.#endSessions(event.member);
@@ -166,13 +169,13 @@ export class WaitTracker {
   }
 
   /** Records a session that was granted and made durable. */
-  #startSession(number: MemberNumber, session: string): void {
-    const tracked = this.#processes[number]!;
+  #startSession(machineNumber: MemberNumber, session: string): void {
+    const tracked = this.#processes[machineNumber]!;
     this.#endSessions(tracked.owner);
     tracked.session = session;
     tracked.deadSince = null;
     tracked.failures = 0;
-    this.costs.returned(number, this.#lastSeq);
+    this.costs.returned(machineNumber, this.#lastSeq);
     this.#allowRecovery(tracked, 0);
   }
 
@@ -202,7 +205,7 @@ export class WaitTracker {
     const boundMs = this.#bounds.retryMs(tracked.failures);
     this.#recordWait("connection", tracked, tracked.redialSince, boundMs);
     const pauseMs = this.#bounds.pauseMs(tracked.failures);
-    if (tracked.isCounted) this.#recordWait("pause", tracked, tracked.redialSince, pauseMs);
+    if (tracked.isCounted) this.#recordWait("backoff", tracked, tracked.redialSince, pauseMs);
     tracked.redialSince = null;
   }
 
@@ -213,7 +216,7 @@ export class WaitTracker {
     tracked.failures++;
     if (!isSilent) tracked.heardAt = null;
     if (tracked.deadSince !== null) {
-      this.#recordWait("notice", tracked, tracked.deadSince, this.#bounds.silentMs);
+      this.#recordWait("detection", tracked, tracked.deadSince, this.#bounds.silentMs);
       tracked.deadSince = null;
     }
     tracked.redialSince = this.#net.time.nowMs;
@@ -221,31 +224,36 @@ export class WaitTracker {
   }
 
   /** Records a new delivery connection to a process whose log is complete up to `logged`. */
-  connected(session: string, logged: number): void {
+  connected(session: string, loggedUpTo: number): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
     tracked.failures = 0;
     tracked.isCounted = this.#globalFaults === 0;
     tracked.deadSince = null;
     tracked.redialSince = null;
-    this.#advanceLog(tracked, logged);
+    this.#advanceLog(tracked, loggedUpTo);
   }
 
   /** Records a heartbeat from a process. */
   heartbeat(session: string): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
-    const { heardAt, calmAt } = tracked;
+    const { heardAt: lastHeartbeatAt, calmAt: faultFreeSince } = tracked;
     tracked.heardAt = this.#net.time.nowMs;
     tracked.deadSince = null;
-    if (heardAt === null || heardAt < calmAt) return;
-    this.#recordWait("sign", tracked, heardAt, this.#bounds.heartbeatMs(this.#net.longestMs));
+    if (lastHeartbeatAt === null || lastHeartbeatAt < faultFreeSince) return;
+    this.#recordWait(
+      "heartbeat",
+      tracked,
+      lastHeartbeatAt,
+      this.#bounds.heartbeatMs(this.#net.longestMs),
+    );
   }
 
   // --- messages
 
   /** Records that the messages up to `seq` are on the coordinator's disk. */
-  #stored(seq: number): void {
+  #recordStored(seq: number): void {
     this.#lastSeq = Math.max(this.#lastSeq, seq);
     this.costs.stored(seq);
     for (const tracked of this.#processes) {
@@ -254,42 +262,49 @@ export class WaitTracker {
   }
 
   /** Records a logged message. */
-  logged(number: MemberNumber, seq: number): void {
-    const tracked = this.#processes[number]!;
+  logged(machineNumber: MemberNumber, seq: number): void {
+    const tracked = this.#processes[machineNumber]!;
     if (tracked.owedSince !== null) {
       const since = Math.max(tracked.owedSince, tracked.calmAt);
       this.#recordWait("message", tracked, since, this.#bounds.messageMs(this.#net.longestMs));
     }
-    this.costs.logged(number, seq, tracked.activeFaults === 0 ? tracked.calmAt : Infinity);
+    this.costs.logged(machineNumber, seq, tracked.activeFaults === 0 ? tracked.calmAt : Infinity);
     this.#advanceLog(tracked, seq);
   }
 
   /** Records the end of the wait for a reply to a request that was sent at `since`. */
-  answered(number: MemberNumber, since: Millis): void {
-    const tracked = this.#processes[number]!;
+  answered(machineNumber: MemberNumber, since: Millis): void {
+    const tracked = this.#processes[machineNumber]!;
     if (since < tracked.calmAt) return;
-    this.#recordWait("answer", tracked, since, this.#bounds.answerMs(this.#net.longestMs));
+    this.#recordWait("reply", tracked, since, this.#bounds.answerMs(this.#net.longestMs));
   }
 
-  #advanceLog(tracked: TrackedProcess, logged: number): void {
-    tracked.logged = Math.max(tracked.logged, logged);
+  #advanceLog(tracked: TrackedProcess, loggedUpTo: number): void {
+    tracked.logged = Math.max(tracked.logged, loggedUpTo);
     const isOwed = tracked.session !== null && tracked.logged < this.#lastSeq;
     tracked.owedSince = isOwed ? this.#net.time.nowMs : null;
   }
 
   /** Records a wait that ends now, if it is the worst of its kind. */
   #recordWait(
-    what: WaitKind,
-    { number, activeFaults }: TrackedProcess,
+    kind: WaitKind,
+    { number: machineNumber, activeFaults }: TrackedProcess,
     since: Millis,
     boundMs: Millis,
   ): void {
     if (activeFaults > 0) return;
     const at = this.#net.time.nowMs;
-    const tookMs = at - since;
-    const worst = this.#worst.get(what);
-    const excessMs = what === "pause" ? boundMs - tookMs : tookMs - boundMs;
+    const durationMs = at - since;
+    const worst = this.#worstWaits.get(kind);
+    const excessMs = kind === "backoff" ? boundMs - durationMs : durationMs - boundMs;
     if (worst !== undefined && excessMs <= worst.excessMs) return;
-    this.#worst.set(what, { what, member: number, at, tookMs, boundMs, excessMs });
+    this.#worstWaits.set(kind, {
+      what: kind,
+      member: machineNumber,
+      at,
+      tookMs: durationMs,
+      boundMs,
+      excessMs,
+    });
   }
 }

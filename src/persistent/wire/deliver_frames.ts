@@ -15,12 +15,12 @@ import { MESSAGE_HEADER_BYTES, writeColumns } from "./message_columns.ts";
  * The maximum frame size, unless a single message is larger. It limits how much a participant
  * decodes at a time.
  */
-const FRAME_BYTES = 256 * 1024;
+const TARGET_FRAME_BYTES = 256 * 1024;
 
 const encoder = new TextEncoder();
-/** Map of three, "type": "deliver", and the key of the next field. */
-const HEAD = Uint8Array.fromHex("83a474797065a764656c69766572a56669727374");
-const MESSAGES = encoder.encode("messages");
+/** The start of every `deliver`: a map of three fields, "type": "deliver", and the key "first". */
+const DELIVER_PREFIX = Uint8Array.fromHex("83a474797065a764656c69766572a56669727374");
+const MESSAGES_KEY = encoder.encode("messages");
 
 export class DeliverFrames {
   readonly #out = new MsgpackWriter(4 + MAX_FRAME_BYTES);
@@ -34,17 +34,17 @@ export class DeliverFrames {
     const frames: Uint8Array[] = [];
     for (let next = 0; next < messages.length;) {
       const end = endOfFrame(messages, next);
-      frames.push(this.#frame(messages, next, end));
+      frames.push(this.#encodeFrame(messages, next, end));
       next = end;
     }
     return frames;
   }
 
-  #frame(messages: readonly Message[], from: number, end: number): Uint8Array {
+  #encodeFrame(messages: readonly Message[], from: number, end: number): Uint8Array {
     this.#out.length = 4;
-    this.#out.raw(HEAD);
+    this.#out.raw(DELIVER_PREFIX);
     this.#out.number(messages[from]!.seq);
-    this.#out.string(MESSAGES);
+    this.#out.string(MESSAGES_KEY);
     writeColumns(this.#out, messages, from, end);
     this.#out.view.setUint32(0, this.#out.length - 4);
     return this.#out.buffer.slice(0, this.#out.length);
@@ -58,9 +58,11 @@ const reader = new MsgpackReader();
  * anything else, which the library then decodes. Payloads are views into `body`.
  */
 export function readDeliver(body: Uint8Array): Message[] | null {
-  if (body.length < HEAD.length || HEAD.some((byte, i) => body[i] !== byte)) return null;
-  const first = reader.begin(body, HEAD.length, body.length).count();
-  const count = reader.skip(MESSAGES) ? reader.array() / 3 : 0;
+  if (body.length < DELIVER_PREFIX.length || DELIVER_PREFIX.some((byte, i) => body[i] !== byte)) {
+    return null;
+  }
+  const first = reader.begin(body, DELIVER_PREFIX.length, body.length).count();
+  const count = reader.skip(MESSAGES_KEY) ? reader.array() / 3 : 0;
   const messages: Message[] = [];
   let previousSender: string | null = null;
   while (messages.length < count) {
@@ -82,7 +84,7 @@ function endOfFrame(messages: readonly Message[], from: number): number {
     sizeBytes += MESSAGE_HEADER_BYTES + messages[end++]!.payload.length;
   } while (
     end < messages.length &&
-    sizeBytes + MESSAGE_HEADER_BYTES + messages[end]!.payload.length <= FRAME_BYTES
+    sizeBytes + MESSAGE_HEADER_BYTES + messages[end]!.payload.length <= TARGET_FRAME_BYTES
   );
   return end;
 }

@@ -49,16 +49,16 @@ const restore = record<Restore>({
   membersAfter: optional(count),
 });
 
-const HISTORY: Shape<History> = {
+const HISTORY_SHAPE: Shape<History> = {
   epochs,
   restores: array(restore, MAX_RESTORES),
   deletions: array(record<Deletion>({ first: count, last: count }), MAX_DELETIONS),
 };
 
-export const history: Check<History> = record<History>(HISTORY);
+export const history: Check<History> = record<History>(HISTORY_SHAPE);
 
 export const storeHistory: Check<StoreHistory> = record<StoreHistory>({
-  ...HISTORY,
+  ...HISTORY_SHAPE,
   changed: array(memberId, MAX_CHANGED),
 });
 

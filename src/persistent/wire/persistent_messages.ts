@@ -52,8 +52,7 @@ import type { LogPosition } from "../protocol/store_history.ts";
 import { history, logPosition } from "./history_fields.ts";
 import { fromColumns, memberId } from "./message_columns.ts";
 
-/** The upper bound for sequence numbers and times. */
-const MAX_COUNT = Number.MAX_SAFE_INTEGER;
+const MAX_NUMBER = Number.MAX_SAFE_INTEGER;
 
 // --- requests: participant to coordinator
 
@@ -75,7 +74,7 @@ export interface ServerView {
   readonly syncs: boolean | null;
 }
 
-/** The durability that an acknowledgement guarantees. */
+/** The durability that an acknowledgement guarantees. Field names are part of the wire format. */
 export interface Acknowledgement {
   readonly means: (typeof ACKNOWLEDGEMENTS)[number];
   /** Only for a replicated store. */
@@ -91,7 +90,7 @@ export interface CoordinatorStatus {
   readonly tdMs: number;
   /** The latest message's sequence number; 0 before the first. */
   readonly lastSeq: number;
-  /** Messages kept for members that may still need them. */
+  /** The number of messages retained for members that may still need them. */
   readonly kept: number;
   /** Milliseconds since the coordinator started. */
   readonly uptimeMs: number;
@@ -100,15 +99,19 @@ export interface CoordinatorStatus {
   readonly members: readonly MemberView[];
   /** The connections that the coordinator has refused. */
   readonly refused?: Refusals | undefined;
-  /** Earlier versions omit it. */
+  /** Older coordinators omit it. */
   readonly acknowledgement?: Acknowledgement | undefined;
   /** For a replicated store, the `HOST:PORT` of the leader, whose status this is. */
   readonly leader?: string | undefined;
-  /** An absolute path, a URL without credentials, or `:memory:`. Earlier versions omit it. */
+  /**
+   * The store's absolute path, URL without credentials, or `:memory:`. Older coordinators omit it.
+   */
   readonly location?: string | undefined;
-  /** Whether the coordinator supports `move`. Earlier versions don't. */
+  /** Whether the coordinator supports `move`. Older coordinators don't. */
   readonly acceptsMove?: boolean | undefined;
-  /** Whether the coordinator supports outbound addresses and `receive`. Earlier versions don't. */
+  /**
+   * Whether the coordinator supports outbound addresses and `receive`. Older coordinators don't.
+   */
   readonly acceptsReceive?: boolean | undefined;
 }
 
@@ -196,7 +199,7 @@ export type DeliveryReply =
 
 const request: Check<string> = text(1, MAX_REQUEST);
 const session = request;
-const seq = integer(0, MAX_COUNT);
+const seq = integer(0, MAX_NUMBER);
 const store = text(1, 64);
 const reason = text(0, 1000);
 const token = optional(text(0, MAX_REQUEST));
@@ -216,8 +219,8 @@ const LINK_CLOSE_REASONS = ["replaced", "left", "silent", "invalid"] as const;
 export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = messages<
   CoordinatorRequest
 >({
-  // Only `register` checks for valid UTF-8, so that members with a malformed ID that an earlier
-  // version stored keep working.
+  // Only `register` checks for valid UTF-8, so that members whose malformed ID an older coordinator
+  // stored keep working.
   register: {
     request,
     id: inUtf8(memberId),
@@ -260,13 +263,13 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
   },
   status: {
     store,
-    tdMs: number(0, MAX_COUNT),
+    tdMs: number(0, MAX_NUMBER),
     lastSeq: seq,
-    kept: integer(0, MAX_COUNT),
-    uptimeMs: number(0, MAX_COUNT),
+    kept: integer(0, MAX_NUMBER),
+    uptimeMs: number(0, MAX_NUMBER),
     rates: record<Rates>({
-      storedPerSecond: number(0, MAX_COUNT),
-      deliveredPerSecond: number(0, MAX_COUNT),
+      storedPerSecond: number(0, MAX_NUMBER),
+      deliveredPerSecond: number(0, MAX_NUMBER),
     }),
     members: array(
       record<MemberView>({
@@ -274,10 +277,10 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
         state: oneOf(["online", "offline"]),
         address,
         connected: boolean,
-        backlog: integer(0, MAX_COUNT),
-        inFlight: integer(0, MAX_COUNT),
-        lastAckAgeMs: nullable(number(0, MAX_COUNT)),
-        offlineMs: nullable(number(0, MAX_COUNT)),
+        backlog: integer(0, MAX_NUMBER),
+        inFlight: integer(0, MAX_NUMBER),
+        lastAckAgeMs: nullable(number(0, MAX_NUMBER)),
+        offlineMs: nullable(number(0, MAX_NUMBER)),
       }),
       MAX_MEMBERS,
     ),
@@ -348,7 +351,7 @@ const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
   alive: {},
   close: { why: oneOf(LINK_CLOSE_REASONS) },
   deliver: {
-    first: integer(1, MAX_COUNT),
+    first: integer(1, MAX_NUMBER),
     messages: (value, field) => {
       if (!Array.isArray(value) || value.length === 0 || value.length % 3 !== 0) {
         throw new TypeError(`Field ${field} must be an array of three elements for each message`);

@@ -30,37 +30,39 @@ const STORE = encoder.encode("store");
 const OK = encoder.encode("ok");
 
 export class MsendReader {
-  readonly #in = new MsgpackReader();
+  readonly #reader = new MsgpackReader();
   /** The last ID that passed validation. */
-  #id: string | null = null;
-  #token: string | null = null;
+  #lastValidId: string | null = null;
+  #lastToken: string | null = null;
 
   /**
-   * Decodes the bytes from `begin` to `end`. Returns null unless they are a plain, valid `msend`.
-   * The payload is a view into `bytes`.
+   * Decodes the bytes from `start` to `end`. Returns null unless they are a valid `msend` with only
+   * the usual fields. The payload is a view into `bytes`.
    */
-  read(bytes: Uint8Array, begin: number, end: number): MsendRequest | null {
-    const reader = this.#in.begin(bytes, begin, end);
+  read(bytes: Uint8Array, start: number, end: number): MsendRequest | null {
+    const reader = this.#reader.begin(bytes, start, end);
     let isMsend = false;
     let request: string | null = null;
     let id: string | null = null;
     let session: string | null | undefined;
     let token: string | null | undefined;
     let payload: Uint8Array | null = null;
-    for (let fields = reader.map(); fields > 0; fields--) {
+    for (let fieldCount = reader.map(); fieldCount > 0; fieldCount--) {
       if (reader.skip(TYPE)) isMsend = reader.skip(MSEND);
       else if (reader.skip(REQUEST)) request = reader.ascii();
-      else if (reader.skip(ID)) id = reader.ascii(this.#id);
+      else if (reader.skip(ID)) id = reader.ascii(this.#lastValidId);
       else if (reader.skip(PAYLOAD)) payload = reader.binary();
       else if (reader.skip(SESSION)) session = reader.ascii();
-      else if (reader.skip(TOKEN)) token = this.#token = reader.ascii(this.#token);
+      else if (reader.skip(TOKEN)) token = this.#lastToken = reader.ascii(this.#lastToken);
       else return null;
     }
     if (!isMsend || !reader.isDone || payload === null || payload.length > MAX_TEXT_BYTES) {
       return null;
     }
-    if (!isRequestId(request) || id === null || id !== this.#id && !isMemberId(id)) return null;
-    this.#id = id;
+    if (!isRequestId(request) || id === null || id !== this.#lastValidId && !isMemberId(id)) {
+      return null;
+    }
+    this.#lastValidId = id;
     if (token !== undefined && !isRequestId(token)) return null;
     if (session === undefined) return { type: "msend", request, id, payload, token };
     return isRequestId(session) ? { type: "msend", request, id, session, payload, token } : null;
@@ -72,24 +74,24 @@ function isRequestId(text: string | null): text is string {
 }
 
 /** An upper bound on the size of a reply, including the longest history. */
-const REPLY_BYTES = 16 * 1024;
+const MAX_REPLY_BYTES = 16 * 1024;
 
 /** Buffers replies that are sent together. */
 export class ReplyFrames {
-  readonly #out = new MsgpackWriter(64 * 1024 + REPLY_BYTES);
+  readonly #out = new MsgpackWriter(64 * 1024 + MAX_REPLY_BYTES);
   #store = "";
   #storeBytes: Uint8Array = new Uint8Array();
 
   /** Whether `take` must be called before another reply is added. */
   get isFull(): boolean {
-    return this.#out.length + REPLY_BYTES > this.#out.buffer.length;
+    return this.#out.length + MAX_REPLY_BYTES > this.#out.buffer.length;
   }
 
   add(reply: Reply): void {
     const out = this.#out;
     if (reply.type !== "ok" || reply.history !== undefined) return out.raw(encodeFrame(reply));
     if (reply.store !== this.#store) this.#storeBytes = encoder.encode(this.#store = reply.store);
-    const begin = out.length;
+    const start = out.length;
     out.length += HEADER_BYTES;
     out.map(4);
     out.string(TYPE);
@@ -100,7 +102,7 @@ export class ReplyFrames {
     out.number(reply.seq);
     out.string(STORE);
     out.string(this.#storeBytes);
-    out.view.setUint32(begin, out.length - begin - HEADER_BYTES);
+    out.view.setUint32(start, out.length - start - HEADER_BYTES);
   }
 
   /** Returns a copy of the buffered frames, and clears the buffer. */

@@ -54,7 +54,7 @@ const ARRAY_HEADER_BYTES = 5;
 const ANSWER_HEADER_BYTES = 3 + 9;
 
 /** The maximum number of UTF-8 bytes per UTF-16 code unit. */
-const CHARACTER_BYTES = 3;
+const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /**
  * Pages bypass the msgpack library, since every commit writes two. The buffer grows to fit the
@@ -63,7 +63,7 @@ const CHARACTER_BYTES = 3;
 let pageWriter = new MsgpackWriter(0);
 
 /** Returns the page writer, cleared and with room for an array of this size. */
-function writerFor(bytes: number): MsgpackWriter {
+function resetPageWriter(bytes: number): MsgpackWriter {
   const size = ARRAY_HEADER_BYTES + bytes;
   if (size > pageWriter.buffer.length) pageWriter = new MsgpackWriter(2 * size);
   pageWriter.length = 0;
@@ -74,7 +74,7 @@ function writerFor(bytes: number): MsgpackWriter {
 export function encodeMessages(messages: readonly Message[]): Uint8Array {
   let bytes = 0;
   for (const { payload } of messages) bytes += MESSAGE_HEADER_BYTES + payload.length;
-  const out = writerFor(bytes);
+  const out = resetPageWriter(bytes);
   writeColumns(out, messages, 0, messages.length);
   return out.buffer.subarray(0, out.length);
 }
@@ -85,16 +85,16 @@ export function encodeMessages(messages: readonly Message[]): Uint8Array {
  * @throws {SyntaxError | TypeError} If the page is damaged.
  */
 export function decodeMessages(bytes: Uint8Array, lastSeq: number): Message[] {
-  return messagesUpTo(columns(3)(decodeValue(bytes), "messages"), lastSeq);
+  return toMessages(columns(3)(decodeValue(bytes), "messages"), lastSeq);
 }
 
 /** Encodes answers. The result is valid until the next page is encoded. */
 export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
   let bytes = 0;
   for (const { request } of answers) {
-    bytes += ANSWER_HEADER_BYTES + CHARACTER_BYTES * request.length;
+    bytes += ANSWER_HEADER_BYTES + MAX_BYTES_PER_CODE_UNIT * request.length;
   }
-  const out = writerFor(bytes);
+  const out = resetPageWriter(bytes);
   out.array(2 * answers.length);
   for (const { request, seq } of answers) {
     out.text(request);
@@ -122,7 +122,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
  */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const decoded = entry(decodeValue(bytes), "entry");
-  return { ...decoded, messages: messagesUpTo(decoded.messages, decoded.lastSeq) };
+  return { ...decoded, messages: toMessages(decoded.messages, decoded.lastSeq) };
 }
 
 /** @throws {SyntaxError | TypeError} If the data is invalid. */
@@ -145,7 +145,7 @@ export function decodePong(bytes: Uint8Array): Pong {
   return pong(decodeValue(bytes), "pong");
 }
 
-function messagesUpTo(values: readonly unknown[], lastSeq: number): Message[] {
+function toMessages(values: readonly unknown[], lastSeq: number): Message[] {
   return fromColumns(lastSeq - values.length / 3 + 1, values);
 }
 
@@ -158,7 +158,7 @@ function answerColumns(answers: readonly Answer[]): unknown[] {
 function columns(width: number): Check<readonly unknown[]> {
   return (value, field) => {
     if (Array.isArray(value) && value.length % width === 0) return value;
-    throw invalidField(field, `an array of ${width} elements for each`);
+    throw invalidField(field, `an array of ${width} elements per item`);
   };
 }
 
@@ -183,7 +183,7 @@ export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
   queued: optional(record<Answer>({ request, seq: count })),
 });
 
-const POSITION: Shape<StreamPosition> = {
+const POSITION_SHAPE: Shape<StreamPosition> = {
   index: count,
   lastSeq: count,
   lastAt: count,
@@ -195,7 +195,7 @@ const POSITION: Shape<StreamPosition> = {
 const leader = nullable(record<Leader>({ name, address, tdMs: time }));
 
 const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unknown[] }>({
-  ...POSITION,
+  ...POSITION_SHAPE,
   term: name,
   messages: columns(3),
   answers,
@@ -211,7 +211,7 @@ const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unk
 });
 
 const checkpoint = record<Checkpoint>({
-  ...POSITION,
+  ...POSITION_SHAPE,
   reserve: optional(array(count, Infinity)),
   term: name,
   store: name,

@@ -35,11 +35,11 @@ Deno.test("an acknowledged message is missing or different in the store", () => 
   const run = new HistoryBuilder();
   run.events.push({ event: "acknowledged", member: A, request: "m1", seq: 1 });
   assert.deepEqual(run.check(), [
-    "durable: A was told that its message is number 1, which is not stored",
+    "durable: A got an acknowledgement for message 1, which is not stored",
   ]);
   run.store(5, { request: "other" });
   assert.deepEqual(run.check(), [
-    "durable: A was told that its message is number 1, which is a different one",
+    "durable: A got an acknowledgement for message 1, which is a different one",
   ]);
 });
 
@@ -102,7 +102,10 @@ Deno.test("times that decrease or differ from the clock, and numbers with a gap"
   const back = new HistoryBuilder();
   back.store(5);
   back.store(4);
-  assert.match(back.check()[0]!, /^order: message 2 of A has time 4, and the one before it 5$/);
+  assert.match(
+    back.check()[0]!,
+    /^order: message 2 of A has time 4, but the previous message has time 5$/,
+  );
   const wrong = new HistoryBuilder();
   wrong.store(5, { handledAt: 6 });
   assert.match(wrong.check()[0]!, /^order: .* has time 5, but the clock showed 6$/);
@@ -223,7 +226,7 @@ for (
     const at = run.events.at(-1)!.event === "stored" ? 99 : 60;
     const change = { event: "reconnect", member: A, request: "r9", lastSeq: 0, at } as const;
     run.events.push({ ...change, log: B, takeOver: false });
-    const expected = ["place: another process took the place of A, which was alive"];
+    const expected = ["place: another process replaced A, which was still alive"];
     assert.deepEqual(run.check(false), isViolation ? expected : []);
   });
 }
@@ -240,10 +243,10 @@ Deno.test("waits are compared with what the run explains", () => {
     }).map(({ property, witness }) => `${property}: ${witness}`);
   const wait = { member: B, at: 7 };
   const message = { ...wait, what: "message", tookMs: 30, boundMs: 30 } as const;
-  const pause = { ...wait, what: "pause", tookMs: 400, boundMs: 400 } as const;
+  const pause = { ...wait, what: "backoff", tookMs: 400, boundMs: 400 } as const;
   assert.deepEqual(check(message, pause), []);
   assert.deepEqual(check({ ...message, tookMs: 31 }, pause), [
-    "pace: B waited 31 ms for the next message, which takes 30 ms at most",
+    "pace: B waited 31 ms for the next message, which should take at most 30 ms",
   ]);
   assert.deepEqual(check(message, { ...pause, tookMs: 50 }), [
     "pace: the coordinator tried to connect to B again after 50 ms, but should wait for at least " +

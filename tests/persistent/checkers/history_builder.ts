@@ -44,7 +44,7 @@ export class HistoryBuilder {
   }
 
   take(member: number, seq: number): void {
-    this.events.push({ event: "taken", member, seq });
+    this.events.push({ event: "accepted", member, seq });
   }
 
   log(member: number, seq: number, change: { text?: string; at?: number } = {}): void {

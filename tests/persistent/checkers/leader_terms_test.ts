@@ -25,15 +25,15 @@ Deno.test("a leader may answer what arrived before the next one took over, and n
   ]);
 });
 
-Deno.test("the group's time may jump by the round trip in which it was heard", () => {
+Deno.test("the group's time may jump by the round trip of the clock synchronization", () => {
   for (const aheadMs of [-5, 5]) assert.deepEqual(verdicts({}, { aheadMs, heard: HEARD }), []);
   assert.deepEqual(verdicts({}, { aheadMs: -6, heard: HEARD }), [
-    "time: the group's time jumped back by 6 ms when coordinator 2 took over, which had heard it " +
-    "within 5 ms",
+    "time: the group's time jumped back by 6 ms when coordinator 2 took over, although its clock " +
+    "was synchronized to within 5 ms",
   ]);
 });
 
-Deno.test("a leader that has heard no term may have any time, and the next may catch up with it", () => {
+Deno.test("a leader that never synchronized its clock may have any time, and the next may catch up with it", () => {
   assert.deepEqual(verdicts({}, { aheadMs: 900 }, { aheadMs: 900, heard: HEARD }), []);
   assert.equal(verdicts({}, { aheadMs: 900 }, { aheadMs: 901, heard: HEARD }).length, 1);
 });

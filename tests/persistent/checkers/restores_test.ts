@@ -9,21 +9,21 @@ import { A, B, HistoryBuilder } from "./history_builder.ts";
 
 const FIRST = { type: "store", store: "first", after: 0 } as const;
 
-/** A history builder with requests, remarks and restores. */
+/** A history builder with requests, markers and restores. */
 class LossBuilder extends HistoryBuilder {
   ask(member: number, request = "any"): void {
-    this.events.push({ event: "asked", member, request });
+    this.events.push({ event: "requested", member, request });
   }
 
-  remark(member: number, ...remarks: RemarkedEvent["remark"][]): void {
-    for (const remark of remarks) this.events.push({ event: "remarked", member, remark });
+  addMarkers(member: number, ...markers: RemarkedEvent["remark"][]): void {
+    for (const remark of markers) this.events.push({ event: "marker", member, remark });
   }
 
   /** Returns the event, for a backup that ends with it. */
   register(member: number, at: number): PersistentEvent {
     this.change("register", member, at);
     const event = this.events.at(-1)!;
-    this.remark(member, { ...FIRST, after: this.lastSeq });
+    this.addMarkers(member, { ...FIRST, after: this.lastSeq });
     return event;
   }
 
@@ -35,7 +35,11 @@ class LossBuilder extends HistoryBuilder {
 
   /** Logs a restore that lost the messages up to `upTo`. */
   noteRestore(member: number, upTo: number, after = 0): void {
-    this.remark(member, { type: "restored", after: 0, upTo }, { ...FIRST, store: "second", after });
+    this.addMarkers(member, { type: "restored", after: 0, upTo }, {
+      ...FIRST,
+      store: "second",
+      after,
+    });
   }
 }
 
@@ -92,7 +96,7 @@ Deno.test("a recorded restore must be in every log, and a message that survived 
   };
   assert.deepEqual(check(false, () => {}), []);
   assert.deepEqual(check(true, () => {}), [
-    "loss: the log of B doesn't record a restore that the store knows of",
+    "loss: the log of B doesn't record a restore that the store has recorded",
   ]);
   const repeat = (run: LossBuilder) => {
     run.noteRestore(B, 1);
@@ -101,20 +105,20 @@ Deno.test("a recorded restore must be in every log, and a message that survived 
   assert.deepEqual(check(true, repeat), ["once: the log of B has message 1 twice"]);
 });
 
-Deno.test("without a restore there is no remark, rename, or change of members", () => {
+Deno.test("without a restore there is no marker, rename, or change of members", () => {
   const check = (event: PersistentEvent) => {
     const run = new LossBuilder();
     run.register(B, 0);
     run.events.push(event);
     return run.check();
   };
-  const remarked = (remark: RemarkedEvent["remark"]) =>
-    check({ event: "remarked", member: B, remark });
-  assert.deepEqual(remarked({ type: "restored", after: 0, upTo: 0 }), [
+  const checkMarker = (remark: RemarkedEvent["remark"]) =>
+    check({ event: "marker", member: B, remark });
+  assert.deepEqual(checkMarker({ type: "restored", after: 0, upTo: 0 }), [
     "loss: the log of B records a restore, but there was none",
   ]);
-  assert.deepEqual(remarked({ ...FIRST, store: "second" }), [
-    "loss: the log of B names another store, but no restore",
+  assert.deepEqual(checkMarker({ ...FIRST, store: "second" }), [
+    "loss: the log of B names another store without recording a restore",
   ]);
   assert.deepEqual(check({ event: "renamed", at: 5 }), [
     "loss: the store was renamed, but there was no restore",
@@ -150,7 +154,7 @@ Deno.test("a member that a recorded restore has revived gets nothing from its de
     const run = new LossBuilder();
     const backup = run.register(B, 0);
     run.change("deregister", B, 5);
-    if (isInLog) run.remark(B, { type: "deregistered" });
+    if (isInLog) run.addMarkers(B, { type: "deregistered" });
     run.restore(backup, isRecorded, 10);
     run.store(15);
     run.ask(B);
@@ -164,14 +168,16 @@ Deno.test("a member that a recorded restore has revived gets nothing from its de
   assert.deepEqual(check(true, false), []);
 });
 
-Deno.test("a member may skip exactly the deleted messages, with a remark", () => {
+Deno.test("a member may skip exactly the deleted messages, with a marker", () => {
   const check = (skipped: readonly [first: number, last: number] | null, gets: number[]) => {
     const run = new LossBuilder();
     run.register(B, 0);
     for (const at of [1, 2, 3]) run.store(at);
     run.log(B, 1);
     run.events.push({ event: "deleted", first: 1, last: 2 });
-    if (skipped !== null) run.remark(B, { type: "deleted", first: skipped[0], last: skipped[1] });
+    if (skipped !== null) {
+      run.addMarkers(B, { type: "deleted", first: skipped[0], last: skipped[1] });
+    }
     for (const seq of gets) run.log(B, seq);
     return run.check();
   };
@@ -179,10 +185,10 @@ Deno.test("a member may skip exactly the deleted messages, with a remark", () =>
   assert.deepEqual(check(null, [2, 3]), []);
   assert.deepEqual(check(null, [3]), ["promised: B is online and never got message 2"]);
   assert.deepEqual(check([1, 2], [3]), [
-    "loss: the log of B skips message 1 as deleted, but has it",
+    "loss: the log of B skips message 1 as deleted, but also contains it",
   ]);
   assert.deepEqual(check([2, 3], []), [
     "promised: B is online and never got message 3",
-    "loss: the log of B skips message 3 as deleted, but it wasn't",
+    "loss: the log of B skips message 3 as deleted, but it wasn't deleted",
   ]);
 });

@@ -82,7 +82,10 @@ ioTest("attackers that hold connections to a participant's port don't cut it off
   const isOpen = await Promise.all(attackers.map(isAnswered));
   // On a slow machine all of them are closed for their silence before there is a coordinator.
   const isLate = performance.now() - since > 10_000;
-  assert.ok(isLate || isOpen.includes(true), "it had to wait until the last stranger was closed");
+  assert.ok(
+    isLate || isOpen.includes(true),
+    "it had to wait until the last attacker connection was closed",
+  );
 });
 
 ioTest(

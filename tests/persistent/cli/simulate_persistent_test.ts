@@ -17,7 +17,7 @@ testCampaign(new SimulateCommand("simulate", "persistent"), {
   printed: [
     "retry-stored-twice",
     /^seed \d+: once was violated: message \d+ of . is also stored as message \d+\.$/m,
-    /^crashes of the coordinator +\d+$/m,
+    /^coordinator crashes +\d+$/m,
   ],
   uneventful: "--seed 1 --participants 2",
   refused: [

@@ -87,7 +87,7 @@ const WITH_FILE = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => !bug.nee
 
 PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers }), {
   "ack-before-commit": {
-    witness: /^. was told that its message is number \d+, which is/,
+    witness: /^. got an acknowledgement for message \d+, which is/,
   },
   "online-before-replay": { witness: /^the log of . has message \d+ after message \d+$/ },
   "seconds-instead-of-milliseconds": { witness: /^. got message \d+, which it shouldn't get$/ },
@@ -98,7 +98,7 @@ PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers
   "replay-to-old-port": { witness: /^. is online and never got message \d+$/ },
   "sender-left-out": { witness: /^. is online and never got message \d+$/ },
   "clock-goes-back": {
-    witness: /^message \d+ of . has time \d+, and the one before it \d+$/,
+    witness: /^message \d+ of . has time \d+, but the previous message has time \d+$/,
     from: 35,
   },
   "received-taken-for-logged": {

@@ -161,15 +161,15 @@ const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.nee
 
 REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
   "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
-  "answer-before-stored": { witness: /^. was told that its message is number \d+, which is/ },
+  "answer-before-stored": { witness: /^. got an acknowledgement for message \d+, which is/ },
   "deposed-leader-refuses": {
     witness: /^coordinator \d answered a request that arrived \d+ ms/,
     from: 200,
   },
-  "deposed-leader-tells-status": { witness: /^coordinator \d answered a request for the status/ },
+  "deposed-leader-tells-status": { witness: /^coordinator \d answered a status request/ },
   "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/ },
-  "leader-keeps-old-address": { witness: /coordinator \d relays to .*, which the leader has left/ },
-  "purge-unnoticed": { witness: /^the log of . takes its own store for another one$/ },
+  "leader-keeps-old-address": { witness: /coordinator \d relays to .*, the leader's old address/ },
+  "purge-unnoticed": { witness: /^the log of . wrongly records that its store was replaced$/ },
   "members-only-in-stream": {
     witness: /^the log of . records a restore, but there was none$/,
     from: 80,
@@ -181,6 +181,6 @@ REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ maker
   "snapshot-restore-unrecorded": {
     witness: /^the log of . doesn't record a restore that the store/,
   },
-  "full-store-without-reserve": { witness: /had healed: no coordinator leads$/, from: 610 },
+  "full-store-without-reserve": { witness: /had healed: no coordinator is the leader$/, from: 610 },
   "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
 });

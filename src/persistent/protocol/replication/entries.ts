@@ -26,7 +26,7 @@ export interface StreamPosition {
   readonly lastAt: Millis;
   /** The group time when the entry was written. */
   readonly time: Millis;
-  /** The number of requests answered so far. */
+  /** The number of requests answered so far. The name is part of the stored format. */
   readonly answered: number;
   /** Messages up to this sequence number are no longer needed. */
   readonly prunedUpTo: number;
@@ -58,12 +58,12 @@ export interface Entry extends StreamPosition {
   readonly leader: Leader | null;
   /**
    * A snapshot has the whole roster and supersedes all earlier entries. Any messages and answers in
-   * it are copies from deleted entries. Earlier versions write no snapshots.
+   * it are copies from deleted entries. Older mpcomm versions write no snapshots.
    */
   readonly isSnapshot?: boolean | undefined;
   /**
    * The index of the last earlier entry that changed the roster, not counting members' progress. A
-   * reader uses it to decide whether missing entries matter. Earlier versions omit it.
+   * reader uses it to decide whether missing entries matter. Older mpcomm versions omit it.
    */
   readonly rosterIndex?: number | undefined;
   /** Reserves space, which is freed by deleting the entry when the store is full. */
@@ -79,11 +79,11 @@ export interface Checkpoint extends StreamPosition {
   readonly term: string;
   /** Identifies the store. Empty until a migration to it has finished. */
   readonly store: string;
-  /** Earlier versions omit it. */
+  /** Omitted by older mpcomm versions. */
   readonly history?: StoreHistory | undefined;
   readonly leader: Leader | null;
   readonly members: readonly MemberRecord[];
-  /** The indexes of the padding entries that may still exist. Earlier versions omit it. */
+  /** The indexes of the padding entries that may still exist. Older mpcomm versions omit it. */
   readonly reserve?: readonly number[] | undefined;
 }
 
@@ -116,11 +116,11 @@ export const UNKNOWN_STATE: Checkpoint = {
 };
 
 /**
- * Whether one position was written after another. Indexes alone don't decide this, since a restore
+ * Whether position `a` was written after `b`. Indexes alone don't decide this, since a restore
  * reuses them.
  */
-export function isLater(one: StreamPosition, other: StreamPosition): boolean {
-  return one.time === other.time ? one.index > other.index : one.time > other.time;
+export function isLater(a: StreamPosition, b: StreamPosition): boolean {
+  return a.time === b.time ? a.index > b.index : a.time > b.time;
 }
 
 /** Copies only the position, so that holding it doesn't retain the entry's messages. */
@@ -130,12 +130,12 @@ export function copyPosition(
   return { index, lastSeq, lastAt, time, answered, prunedUpTo };
 }
 
-/** Returns an entry that follows `before` and changes nothing. */
-export function emptyEntry(before: StreamPosition, term: string, time: Millis): Entry {
+/** Returns an entry that follows `previous` and changes nothing. */
+export function emptyEntry(previous: StreamPosition, term: string, time: Millis): Entry {
   return {
-    ...copyPosition(before),
-    index: before.index + 1,
-    time: Math.max(before.time, time),
+    ...copyPosition(previous),
+    index: previous.index + 1,
+    time: Math.max(previous.time, time),
     term,
     messages: [],
     answers: [],

@@ -41,7 +41,10 @@ export interface ReadResult {
   readonly missing: Deletion | null;
 }
 
-/** Its tasks throw a {@linkcode StreamFailure} once they have retried for the failure timeout. */
+/**
+ * The methods are tasks, which throw a {@linkcode StreamFailure} after retrying for the step-down
+ * timeout.
+ */
 export class EntryStream {
   readonly #context: StreamContext;
   readonly #batchMessages: number;
@@ -50,14 +53,14 @@ export class EntryStream {
    */
   #positions: StreamPosition[] = [];
   /** Entries before this one are known to be deleted. */
-  #first = 1;
-  #holes = 0;
+  #firstIndex = 1;
+  #holeCount = 0;
   /** The latest entry that this coordinator has deleted individually. */
   #deletedUpTo = 0;
   /** The indexes of another program's messages, and those that a refused append may have used up. */
-  readonly #foreign = new Set<number>();
+  readonly #foreignIndexes = new Set<number>();
   /** Set if the stream didn't exist at the last `bounds` call. */
-  #missing: MissingFailure | null = null;
+  #missingFailure: MissingFailure | null = null;
   #wasDeleted = false;
   /** The number of entries to request in the next read. */
   #batchLength = 2;
@@ -79,12 +82,12 @@ export class EntryStream {
   /** Returns the stream's first and last index, which may be slightly stale. */
   *bounds(): Task<Bounds> {
     const bounds = yield* attempt("bounds", {});
-    this.#missing = bounds instanceof MissingFailure ? bounds : null;
-    this.#wasDeleted ||= this.#missing !== null;
+    this.#missingFailure = bounds instanceof MissingFailure ? bounds : null;
+    this.#wasDeleted ||= this.#missingFailure !== null;
     if (bounds instanceof StreamFailure) throw bounds;
-    this.#first = Math.max(1, bounds.first);
-    this.#holes = bounds.holes;
-    this.#positions.splice(0, this.#countWhile(({ index }) => index < this.#first));
+    this.#firstIndex = Math.max(1, bounds.first);
+    this.#holeCount = bounds.holes;
+    this.#positions.splice(0, this.#countWhile(({ index }) => index < this.#firstIndex));
     return bounds;
   }
 
@@ -99,7 +102,7 @@ export class EntryStream {
    * index.
    */
   *append(entry: Entry): Task<boolean> {
-    const since = this.#context.now();
+    const startedAt = this.#context.now();
     // A term's first entry is a snapshot, which doesn't depend on the previous entry.
     const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
@@ -107,23 +110,25 @@ export class EntryStream {
       if (outcome instanceof MissingFailure) throw outcome;
       if (outcome instanceof FullFailure) {
         if (isInDoubt) return false;
-        this.#foreign.add(entry.index);
+        this.#foreignIndexes.add(entry.index);
         throw outcome;
       }
       if (typeof outcome === "boolean" && (outcome || !isInDoubt)) return outcome;
-      const found = outcome === false ? yield* attempt("get", { index: entry.index }) : outcome;
-      if (found === null && !(yield* this.#mayHave(entry.index - 1))) return false;
-      if (found === null || found instanceof StreamFailure) {
-        yield* this.#waitToRetry(found ?? missingEntryFailure(entry.index), since);
+      const storedEntry = outcome === false
+        ? yield* attempt("get", { index: entry.index })
+        : outcome;
+      if (storedEntry === null && !(yield* this.#mayHaveEntry(entry.index - 1))) return false;
+      if (storedEntry === null || storedEntry instanceof StreamFailure) {
+        yield* this.#waitToRetry(storedEntry ?? missingEntryFailure(entry.index), startedAt);
         continue;
       }
-      const isOwn = typeof found === "object" && found.term === entry.term;
-      if (isOwn) REPLICATION_COVERAGE_POINTS.appendAckLost.hit();
-      return isOwn;
+      const isOwnEntry = typeof storedEntry === "object" && storedEntry.term === entry.term;
+      if (isOwnEntry) REPLICATION_COVERAGE_POINTS.appendAckLost.hit();
+      return isOwnEntry;
     }
   }
 
-  *#mayHave(index: number): Task<boolean> {
+  *#mayHaveEntry(index: number): Task<boolean> {
     const bounds = yield* attempt("bounds", {});
     if (bounds instanceof StreamFailure) return true;
     return bounds.first <= Math.max(1, index) && index <= bounds.last && bounds.holes === 0;
@@ -132,10 +137,10 @@ export class EntryStream {
   /** Deletes entries, if they exist. */
   *delete(indexes: readonly number[]): Task<void> {
     this.#deletedUpTo = Math.max(this.#deletedUpTo, ...indexes);
-    const since = this.#context.now();
+    const startedAt = this.#context.now();
     for (const index of indexes) {
       for (let outcome; (outcome = yield* attempt("delete", { index })) !== null;) {
-        yield* this.#waitToRetry(outcome, since);
+        yield* this.#waitToRetry(outcome, startedAt);
       }
     }
   }
@@ -149,20 +154,20 @@ export class EntryStream {
 
   /** Reads the first remaining entry from `from` to `last`, or returns null if none remains. */
   *next(from: number, last: number): Task<Entry | null> {
-    let since = this.#context.now();
-    for (let index = Math.max(from, this.#first); index <= last;) {
+    let startedAt = this.#context.now();
+    for (let index = Math.max(from, this.#firstIndex); index <= last;) {
       const outcome = yield* attempt("get", { index });
       if (isEntry(outcome)) return this.track(outcome);
-      if (outcome === "foreign") this.#foreign.add(index);
-      let next = typeof outcome === "string" ? index + 1 : index;
-      if (outcome === null) next = yield* this.skipDeleted(index, since);
-      if (next > index) {
-        index = next;
-        since = this.#context.now();
+      if (outcome === "foreign") this.#foreignIndexes.add(index);
+      let nextIndex = typeof outcome === "string" ? index + 1 : index;
+      if (outcome === null) nextIndex = yield* this.skipDeleted(index, startedAt);
+      if (nextIndex > index) {
+        index = nextIndex;
+        startedAt = this.#context.now();
       } else {
         yield* this.#waitToRetry(
           outcome instanceof StreamFailure ? outcome : missingEntryFailure(index),
-          since,
+          startedAt,
         );
       }
     }
@@ -173,20 +178,20 @@ export class EntryStream {
    * Returns the index to try next when a server doesn't have an entry. That is the same index if
    * the server may be lagging.
    *
-   * @param since When the entry was first requested.
+   * @param startedAt When the entry was first requested.
    */
-  protected *skipDeleted(index: number, since: Millis): Task<number> {
+  protected *skipDeleted(index: number, startedAt: Millis): Task<number> {
     const { last, holes } = yield* this.bounds();
-    if (index < this.#first) return this.#first;
+    if (index < this.#firstIndex) return this.#firstIndex;
     // A server that can't read a block of its disk may still count the entries in it.
-    const isOverdue = this.#context.now() - since >= this.#context.limits.silenceMs;
+    const isOverdue = this.#context.now() - startedAt >= this.#context.limits.silenceMs;
     if (index > last || holes === 0 && !isOverdue) return index;
     return (yield* call("locate", { index })) ?? index + 1;
   }
 
   /** Whether all indexes from `from` to `last` are known never to have had an entry. */
   isForeign(from: number, last: number): boolean {
-    while (from <= last && this.#foreign.has(from)) from++;
+    while (from <= last && this.#foreignIndexes.has(from)) from++;
     return from > last;
   }
 
@@ -195,42 +200,46 @@ export class EntryStream {
    * remains.
    */
   *readBatch(from: number, last: number): Task<Entry[]> {
-    from = Math.max(from, this.#first);
+    from = Math.max(from, this.#firstIndex);
     if (from > last) return [];
     const length = Math.min(this.#batchLength, last - from + 1);
     const outcomes = yield Array.from({ length }, (_, i) => ({ type: "get", index: from + i }));
     const entries: Entry[] = [];
-    let load = 0;
+    let batchFraction = 0;
     for (const [i, outcome] of outcomes.entries()) {
       if (from + i <= (entries.at(-1)?.index ?? 0)) continue; // Skipped as deleted.
       const entry = isEntry(outcome) ? this.track(outcome) : yield* this.next(from + i, last);
       if (entry === null) break;
       entries.push(entry);
       // Entries written by a store copy have answers without their messages.
-      load += Math.max(0, entry.answers.length - entry.messages.length) / this.#batchMessages;
+      batchFraction += Math.max(0, entry.answers.length - entry.messages.length) /
+        this.#batchMessages;
       for (const { payload } of entry.messages) {
-        load += Math.max(payload.length / LOAD_BYTES, 1 / this.#batchMessages);
+        batchFraction += Math.max(payload.length / LOAD_BYTES, 1 / this.#batchMessages);
       }
     }
-    this.#batchLength = Math.max(1, Math.min(MAX_READ_ENTRIES, Math.floor(length / load) || 1));
+    this.#batchLength = Math.max(
+      1,
+      Math.min(MAX_READ_ENTRIES, Math.floor(length / batchFraction) || 1),
+    );
     return entries;
   }
 
   /** Reads the messages that follow `after`, which must be less than `end.lastSeq`. */
   *messagesAfter(after: number, end: StreamPosition): Task<ReadResult> {
-    const isBeyond = (position: StreamPosition) => position.lastSeq > after;
+    const hasLaterMessages = (position: StreamPosition) => position.lastSeq > after;
     // A member that is catching up usually needs the entries right after its last read.
-    const previous = this.#endingWith(after);
+    const previous = this.#findEntryEndingWith(after);
     let entries = previous === undefined ? [] : yield* this.readBatch(previous + 1, end.index);
-    if (!entries.some(isBeyond)) {
-      entries = yield* this.readBatch(yield* this.find(isBeyond, end.index), end.index);
+    if (!entries.some(hasLaterMessages)) {
+      entries = yield* this.readBatch(yield* this.find(hasLaterMessages, end.index), end.index);
     }
     const messages: Message[] = [];
-    for (const entry of entries.filter(isBeyond)) {
-      const before = entry.lastSeq - entry.messages.length;
-      if (before > after + messages.length) {
+    for (const entry of entries.filter(hasLaterMessages)) {
+      const previousSeq = entry.lastSeq - entry.messages.length;
+      if (previousSeq > after + messages.length) {
         if (messages.length > 0) break;
-        return { messages, missing: { first: after + 1, last: before } };
+        return { messages, missing: { first: after + 1, last: previousSeq } };
       }
       for (const message of entry.messages) {
         if (message.seq > after + messages.length) messages.push(message);
@@ -242,9 +251,9 @@ export class EntryStream {
 
   /** Returns the messages known to be missing right before an entry, or null. */
   *missingBefore({ index, lastSeq, messages }: Entry): Task<Deletion | null> {
-    if (index > this.#first && this.#holes === 0) return null;
+    if (index > this.#firstIndex && this.#holeCount === 0) return null;
     let previous: Entry | null = null;
-    while (previous === null && --index >= this.#first) previous = yield* this.get(index);
+    while (previous === null && --index >= this.#firstIndex) previous = yield* this.get(index);
     const missing = { first: (previous?.lastSeq ?? 0) + 1, last: lastSeq - messages.length };
     return missing.first <= missing.last ? missing : null;
   }
@@ -254,11 +263,11 @@ export class EntryStream {
    * entry `last` must satisfy it.
    */
   *find(hasReached: (position: StreamPosition) => boolean, last: number): Task<number> {
-    const before = this.#countWhile((position) => !hasReached(position));
-    let low = this.#positions[before - 1]?.index ?? 0;
-    let high = Math.min(last, this.#positions[before]?.index ?? last);
+    const leadingCount = this.#countWhile((position) => !hasReached(position));
+    let low = this.#positions[leadingCount - 1]?.index ?? 0;
+    let high = Math.min(last, this.#positions[leadingCount]?.index ?? last);
     for (;;) {
-      low = Math.max(low, this.#first - 1);
+      low = Math.max(low, this.#firstIndex - 1);
       if (high <= low + 1) return low + 1;
       REPLICATION_COVERAGE_POINTS.bisected.hit();
       const middle = Math.floor((low + high) / 2);
@@ -269,7 +278,7 @@ export class EntryStream {
   }
 
   /** Returns the index of the latest known entry that ends with message `seq`, if any. */
-  #endingWith(seq: number): number | undefined {
+  #findEntryEndingWith(seq: number): number | undefined {
     const position = this.#positions[this.#countWhile(({ lastSeq }) => lastSeq <= seq) - 1];
     return position?.lastSeq === seq ? position.index : undefined;
   }
@@ -277,13 +286,13 @@ export class EntryStream {
   /** Records the position of an entry that is in the stream. */
   track(entry: Entry): Entry {
     this.#wasDeleted = false;
-    if (this.#foreign.size > 0) this.#foreign.delete(entry.index);
+    if (this.#foreignIndexes.size > 0) this.#foreignIndexes.delete(entry.index);
     if (this.#positions.length >= this.#context.limits.marksKept) {
       this.#positions = this.#positions.filter((_, i) => i % 2 === 0);
     }
-    const at = this.#countWhile(({ index }) => index < entry.index);
-    if (this.#positions[at]?.index !== entry.index) {
-      this.#positions.splice(at, 0, copyPosition(entry));
+    const insertAt = this.#countWhile(({ index }) => index < entry.index);
+    if (this.#positions[insertAt]?.index !== entry.index) {
+      this.#positions.splice(insertAt, 0, copyPosition(entry));
     }
     return entry;
   }
@@ -300,10 +309,12 @@ export class EntryStream {
     return low;
   }
 
-  *#waitToRetry(failure: StreamFailure, since: Millis): Task<void> {
+  *#waitToRetry(failure: StreamFailure, startedAt: Millis): Task<void> {
     const { patienceMs: failureTimeoutMs, retryMs, silenceMs } = this.#context.limits;
-    const waitedMs = this.#context.now() - since;
-    if (this.#missing !== null || waitedMs >= failureTimeoutMs) throw this.#missing ?? failure;
+    const waitedMs = this.#context.now() - startedAt;
+    if (this.#missingFailure !== null || waitedMs >= failureTimeoutMs) {
+      throw this.#missingFailure ?? failure;
+    }
     if (waitedMs >= silenceMs) this.#context.reportFailure(failure.message);
     yield* call("pause", { ms: retryMs });
   }

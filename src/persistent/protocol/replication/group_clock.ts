@@ -6,8 +6,8 @@
 import type { Millis } from "../../../base/process.ts";
 
 /**
- * One coordinator's estimate of the group time. Until it hears from a leader, it uses its own
- * clock.
+ * One coordinator's estimate of the group time. Until a leader replies to a ping, the coordinator
+ * uses its own clock.
  */
 export class GroupClock {
   /** The group time minus the host's time. */
@@ -15,33 +15,34 @@ export class GroupClock {
   /** The round-trip time and arrival time of the sample that determined the offset. */
   #roundTripMs: Millis = Infinity;
   #sampledAt: Millis = 0;
-  #latest: Millis = 0;
+  #latestTime: Millis = 0;
 
   /** Returns the group time for the host time `now`. It never goes back during a term. */
   read(now: Millis): Millis {
-    return this.#latest = Math.max(this.#latest, now + this.#offsetMs);
+    return this.#latestTime = Math.max(this.#latestTime, now + this.#offsetMs);
   }
 
   /**
-   * Adds a sample: the leader's clock showed `time` between the host times `askedAt` and `now`. If
+   * Adds a sample: the leader's clock showed `time` between the host times `sentAt` and `now`. If
    * the sample allows the clocks to be equal, they are assumed to be. The error is at most one
    * round trip.
    */
-  addSample(time: Millis, askedAt: Millis, now: Millis): void {
+  addSample(time: Millis, sentAt: Millis, now: Millis): void {
     const minOffsetMs = time - now;
-    const maxOffsetMs = time - askedAt;
+    const maxOffsetMs = time - sentAt;
     // Ignore a slow sample unless it contradicts the current estimate.
-    const hasBetterSample = this.#roundTripMs + DRIFT * (now - this.#sampledAt) < now - askedAt;
+    const hasBetterSample =
+      this.#roundTripMs + MAX_CLOCK_DRIFT * (now - this.#sampledAt) < now - sentAt;
     if (hasBetterSample && minOffsetMs <= this.#offsetMs && this.#offsetMs <= maxOffsetMs) return;
     this.#offsetMs = Math.min(Math.max(0, minOffsetMs), maxOffsetMs);
-    this.#roundTripMs = now - askedAt;
+    this.#roundTripMs = now - sentAt;
     this.#sampledAt = now;
   }
 
-  /** Starts a term in a store whose latest timestamp is `latest`. */
-  startTerm(latest: Millis, now: Millis): void {
-    this.#offsetMs = Math.max(this.#offsetMs, latest - now);
-    this.#latest = latest;
+  /** Starts a term in a store whose latest timestamp is `latestTime`. */
+  startTerm(latestTime: Millis, now: Millis): void {
+    this.#offsetMs = Math.max(this.#offsetMs, latestTime - now);
+    this.#latestTime = latestTime;
   }
 
   /** Compensates for the system clock being set ahead by `ms`. */
@@ -51,4 +52,4 @@ export class GroupClock {
 }
 
 /** The maximum relative drift between the clocks of two machines. */
-const DRIFT = 0.001;
+const MAX_CLOCK_DRIFT = 0.001;

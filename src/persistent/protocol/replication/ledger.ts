@@ -27,7 +27,7 @@ const CANDIDATE_SPACING = 1 / 16;
 const MAX_CANDIDATES = 128;
 
 /** The approximate memory overhead of an entry, or of an answer with its message. */
-const ITEM_BYTES = 64;
+const ITEM_OVERHEAD_BYTES = 64;
 
 /** The members, answers and leader as of an entry. */
 export class Ledger {
@@ -35,15 +35,15 @@ export class Ledger {
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #answers: AnswerIndex;
   /** Checkpoints that can be written once their answers have expired, oldest first. */
-  #candidates: Checkpoint[] = [];
+  #checkpointCandidates: Checkpoint[] = [];
   /** The latest checkpoint that can be written. */
-  #eligible: Checkpoint | undefined;
+  #eligibleCheckpoint: Checkpoint | undefined;
   /**
    * The latest entries with messages or answers, in two generations of about one maximum entry
    * size.
    */
-  #recent: Entry[] = [];
-  #previousRecent: Entry[] = [];
+  #recentEntries: Entry[] = [];
+  #previousRecentEntries: Entry[] = [];
   #recentBytes = 0;
   #position!: StreamPosition;
   #term!: string;
@@ -51,18 +51,20 @@ export class Ledger {
   #history!: StoreHistory;
   #leader!: Leader | null;
   #rosterIndex!: number;
-  #reserve!: readonly number[];
+  #paddingIndexes!: readonly number[];
   #isComplete!: boolean;
 
   /**
-   * @param checkpoint Its store name is empty if the roster is unknown.
-   * @param seed Any 32 bits.
+   * @param checkpoint The initial state. Its store name is empty if the roster is unknown.
+   * @param seed An arbitrary 32-bit hash seed.
    */
   constructor(checkpoint: Checkpoint, limits: ReplicationLimits, seed: number) {
     this.#limits = limits;
     this.#answers = new AnswerIndex(limits.answersKept, seed);
     this.adopt(checkpoint);
-    if (this.#isComplete) this.#candidates.push(this.#eligible = checkpoint);
+    if (this.#isComplete) {
+      this.#checkpointCandidates.push(this.#eligibleCheckpoint = checkpoint);
+    }
   }
 
   /** The position of the latest entry. */
@@ -110,7 +112,7 @@ export class Ledger {
 
   /** The indexes of the padding entries that may still exist. */
   get reserve(): readonly number[] {
-    return this.#reserve;
+    return this.#paddingIndexes;
   }
 
   /** The number of members. */
@@ -131,10 +133,13 @@ export class Ledger {
 
   /** The latest entries that have messages or answers, oldest first. */
   get recent(): readonly Entry[] {
-    return [...this.#previousRecent, ...this.#recent];
+    return [...this.#previousRecentEntries, ...this.#recentEntries];
   }
 
-  /** Whether an entry continues this ledger, with at most members' progress missing in between. */
+  /**
+   * Whether an entry continues this ledger. Skipped entries are allowed if they only recorded
+   * members' progress.
+   */
   isNext(entry: Entry): boolean {
     const { index, lastSeq, answered } = this.#position;
     if (entry.isSnapshot) {
@@ -150,9 +155,9 @@ export class Ledger {
     return rosterIndex <= this.#position.index;
   }
 
-  /** Applies a later entry. That is the next one, unless entries are missing. */
+  /** Applies a later entry, which is the next one unless entries are missing. */
   apply(entry: Entry): void {
-    if (entry.isSnapshot) this.#beginSnapshot(entry);
+    if (entry.isSnapshot) this.#resetForSnapshot(entry);
     else if (!this.#hasRosterBefore(entry)) this.#isComplete = false;
     if (this.#changesRoster(entry)) this.#rosterIndex = entry.index;
     for (const { request, seq } of entry.answers) this.#answers.add(request, seq);
@@ -163,10 +168,10 @@ export class Ledger {
     this.#term = entry.term;
     this.#store = entry.store ?? this.#store;
     this.#history = entry.history ?? this.#history;
-    this.#reserve = entry.reserve ?? this.#reserve;
-    if (entry.padding !== undefined) this.#reserve = [...this.#reserve, entry.index];
-    this.#keepRecent(entry);
-    const { time = -Infinity, answered = 0 } = this.#candidates.at(-1) ?? {};
+    this.#paddingIndexes = entry.reserve ?? this.#paddingIndexes;
+    if (entry.padding !== undefined) this.#paddingIndexes = [...this.#paddingIndexes, entry.index];
+    this.#cacheRecentEntry(entry);
+    const { time = -Infinity, answered = 0 } = this.#checkpointCandidates.at(-1) ?? {};
     const { upkeepMs, answersKept } = this.#limits;
     if (
       entry.time - time >= upkeepMs || entry.answered - answered >= CANDIDATE_SPACING * answersKept
@@ -185,37 +190,38 @@ export class Ledger {
     this.#history = state.history ?? EMPTY_HISTORY;
     this.#leader = state.leader;
     this.#rosterIndex = state.index;
-    this.#reserve = state.reserve ?? [];
+    this.#paddingIndexes = state.reserve ?? [];
     this.#isComplete = state.store !== "";
   }
 
-  #beginSnapshot({ index, term }: Entry): void {
+  #resetForSnapshot({ index, term }: Entry): void {
     this.#members.clear();
     this.#isComplete = true;
     if (index > this.#position.index || term === this.#term) return;
     // The stream has been recreated, so earlier checkpoints refer to the old stream.
-    this.#candidates = [];
-    this.#eligible = undefined;
+    this.#checkpointCandidates = [];
+    this.#eligibleCheckpoint = undefined;
   }
 
   #changesRoster({ store, members, removed }: Entry): boolean {
     return store !== null || removed.length > 0 || members.some((record) => {
-      const known = this.#members.get(record.id);
-      return known?.session !== record.session || known.state !== record.state ||
-        known.address.host !== record.address.host || known.address.port !== record.address.port;
+      const current = this.#members.get(record.id);
+      return current?.session !== record.session || current.state !== record.state ||
+        current.address.host !== record.address.host ||
+        current.address.port !== record.address.port;
     });
   }
 
-  #keepRecent(entry: Entry): void {
+  #cacheRecentEntry(entry: Entry): void {
     const { messages, answers } = entry;
     if (messages.length === 0 && answers.length === 0) return;
     if (this.#recentBytes >= MAX_ENTRY_BYTES) {
-      this.#previousRecent = this.#recent;
-      this.#recent = [];
+      this.#previousRecentEntries = this.#recentEntries;
+      this.#recentEntries = [];
       this.#recentBytes = 0;
     }
-    this.#recent.push(entry);
-    this.#recentBytes += ITEM_BYTES * (1 + answers.length + entry.members.length);
+    this.#recentEntries.push(entry);
+    this.#recentBytes += ITEM_OVERHEAD_BYTES * (1 + answers.length + entry.members.length);
     for (const { payload } of messages) this.#recentBytes += payload.length;
   }
 
@@ -224,14 +230,14 @@ export class Ledger {
    * `answersBefore`. Falls back to the checkpoint that the ledger started from.
    */
   checkpoint(answersBefore: Millis): Checkpoint | undefined {
-    if (this.#candidates.at(-1)?.index !== this.#position.index) this.#addCandidate();
+    if (this.#checkpointCandidates.at(-1)?.index !== this.#position.index) this.#addCandidate();
     const evictedUpTo = this.#position.answered - this.#limits.answersKept;
-    const eligible = this.#candidates.findLastIndex(({ time, answered }) =>
+    const eligibleIndex = this.#checkpointCandidates.findLastIndex(({ time, answered }) =>
       time < answersBefore || answered <= evictedUpTo
     );
-    if (eligible < 0) return this.#eligible;
-    this.#candidates.splice(0, eligible);
-    return this.#eligible = this.#candidates[0];
+    if (eligibleIndex < 0) return this.#eligibleCheckpoint;
+    this.#checkpointCandidates.splice(0, eligibleIndex);
+    return this.#eligibleCheckpoint = this.#checkpointCandidates[0];
   }
 
   /**
@@ -239,13 +245,13 @@ export class Ledger {
    * and the first entry in the stream.
    */
   checkpointNow(): void {
-    this.#candidates = [this.#eligible = this.state];
+    this.#checkpointCandidates = [this.#eligibleCheckpoint = this.state];
   }
 
   #addCandidate(): void {
     if (!this.#isComplete) return;
-    this.#candidates.push(this.state);
-    // Keep the oldest, or no candidate might ever get old enough.
-    if (this.#candidates.length > MAX_CANDIDATES) this.#candidates.splice(1, 1);
+    this.#checkpointCandidates.push(this.state);
+    // Keep the oldest candidate. Otherwise none might ever become old enough to be written.
+    if (this.#checkpointCandidates.length > MAX_CANDIDATES) this.#checkpointCandidates.splice(1, 1);
   }
 }

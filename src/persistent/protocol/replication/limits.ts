@@ -36,7 +36,7 @@ export interface ReplicationLimits {
   readonly upkeepMs: Millis;
   /**
    * How long an operator has to restore a deleted stream or bucket before it is recreated. The
-   * group is blocked while the stream is missing, so this is well below a request's default
+   * group is unavailable while the stream is missing, so this is well below a request's default
    * timeout.
    */
   readonly recreateMs: Millis;
@@ -57,7 +57,6 @@ export interface ReplicationLimits {
   readonly marksKept: number;
 }
 
-/** The defaults. */
 export const REPLICATION_LIMITS: ReplicationLimits = {
   pingMs: 200,
   silenceMs: 2500,

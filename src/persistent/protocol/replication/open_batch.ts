@@ -13,7 +13,7 @@ import { emptyEntry, type Entry, type StreamPosition } from "./entries.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
 
 /** Upper bounds on the encoded sizes, excluding strings and payloads. */
-const HEAD_BYTES = 285;
+const HEADER_BYTES = 285;
 const MESSAGE_BYTES = 16;
 const ANSWER_BYTES = 12;
 const RECORD_BYTES = 132;
@@ -25,13 +25,13 @@ const HISTORY_BYTES = 64 * 1024;
 const SNAPSHOT_BYTES = 2048;
 
 /** The maximum number of UTF-8 bytes per UTF-16 code unit. */
-const UNIT_BYTES = 3;
+const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /** An upper bound on the size of an answer with its key: a member ID, a space and a request ID. */
-const ANSWER_MAX_BYTES = ANSWER_BYTES + UNIT_BYTES * (MAX_ID + MAX_REQUEST) + 1;
+const MAX_ANSWER_BYTES = ANSWER_BYTES + MAX_BYTES_PER_CODE_UNIT * (MAX_ID + MAX_REQUEST) + 1;
 
 /** The contents of one entry. */
-interface Part {
+interface EntryDraft {
   readonly messages: Message[];
   readonly answers: Answer[];
   /** Null for a removed member. */
@@ -51,11 +51,11 @@ export class OpenBatch {
   identity: StoreIdentity | null = null;
   prunedUpTo = 0;
   readonly messages: Message[] = [];
-  readonly #seqs = new Map<string, number>();
-  readonly #parts: Part[] = [emptyPart()];
+  readonly #seqByRequest = new Map<string, number>();
+  readonly #drafts: EntryDraft[] = [emptyDraft()];
   readonly #entryBytes: number;
   /** The sequence number of the last appended message. Reset when a record changes. */
-  #justAppended: number | null = null;
+  #justAppendedSeq: number | null = null;
 
   /** @param entryBytes An entry of this size accepts no more messages. */
   constructor(entryBytes: number) {
@@ -64,28 +64,28 @@ export class OpenBatch {
 
   /** Whether the batch has more than one entry. */
   get isLarge(): boolean {
-    return this.#parts.length > 1;
+    return this.#drafts.length > 1;
   }
 
   /** Whether the batch changes anything relative to this position. */
   changes({ prunedUpTo }: StreamPosition): boolean {
-    return this.#parts[0]!.bytes > HEAD_BYTES || this.prunedUpTo > prunedUpTo;
+    return this.#drafts[0]!.bytes > HEADER_BYTES || this.prunedUpTo > prunedUpTo;
   }
 
   /** Appends a message and records it as the answer to `request`. */
   append(message: Message, request: string): void {
-    this.#partFor(messageBytes(message), this.#entryBytes).messages.push(message);
+    this.#draftWithRoom(messageBytes(message), this.#entryBytes).messages.push(message);
     this.messages.push(message);
     this.remember(request, message.seq);
-    this.#justAppended = message.seq;
+    this.#justAppendedSeq = message.seq;
   }
 
   /** Adds an answer to the entry that holds its request's changes. */
   remember(request: string, seq: number): void {
-    const part = this.#parts.at(-1)!;
-    part.answers.push({ request, seq });
-    part.bytes += answerBytes(request);
-    this.#seqs.set(request, seq);
+    const draft = this.#drafts.at(-1)!;
+    draft.answers.push({ request, seq });
+    draft.bytes += answerBytes(request);
+    this.#seqByRequest.set(request, seq);
   }
 
   /** Replaces a member's record, or removes the member if `record` is null. */
@@ -93,64 +93,62 @@ export class OpenBatch {
     const bytes = recordBytes(id, record);
     // The record update for a queued message belongs in that message's entry, and no answer follows
     // that would need space.
-    const seq = this.#justAppended;
+    const seq = this.#justAppendedSeq;
     const belongsToMessage = seq !== null && record?.queued?.seq === seq;
-    this.#justAppended = null;
-    const limitBytes = MAX_ENTRY_BYTES - (belongsToMessage ? 0 : ANSWER_MAX_BYTES);
-    this.#partFor(bytes, limitBytes).changes.set(id, record);
+    this.#justAppendedSeq = null;
+    const limitBytes = MAX_ENTRY_BYTES - (belongsToMessage ? 0 : MAX_ANSWER_BYTES);
+    this.#draftWithRoom(bytes, limitBytes).changes.set(id, record);
   }
 
   /**
    * Replaces the store's name and history. The change is stored no later than subsequent writes.
    */
   saveHistory(store: string, history: StoreHistory): void {
-    const bytes = this.#parts.at(-1)!.identity === null ? HISTORY_BYTES : 0;
-    const part = bytes === 0
-      ? this.#parts.at(-1)!
-      : this.#partFor(bytes, MAX_ENTRY_BYTES - ANSWER_MAX_BYTES);
-    this.identity = part.identity = { store, history };
+    const bytes = this.#drafts.at(-1)!.identity === null ? HISTORY_BYTES : 0;
+    const draft = bytes === 0
+      ? this.#drafts.at(-1)!
+      : this.#draftWithRoom(bytes, MAX_ENTRY_BYTES - MAX_ANSWER_BYTES);
+    this.identity = draft.identity = { store, history };
   }
 
   /** Returns the sequence number that answered a request in this batch, if any. */
   seqOfRequest(request: string): number | undefined {
-    return this.#seqs.get(request);
+    return this.#seqByRequest.get(request);
   }
 
   /**
-   * Returns the batch's entries, at least one, to follow `before`. Only the last entry prunes
+   * Returns the batch's entries, at least one, to follow `previous`. Only the last entry prunes
    * messages, because it has the cursors that allow it.
    */
-  entries(before: StreamPosition, term: string, time: Millis): Entry[] {
-    return this.#parts.map((part) => {
-      const { messages, answers, changes } = part;
-      const isLast = part === this.#parts.at(-1);
+  entries(previous: StreamPosition, term: string, time: Millis): Entry[] {
+    return this.#drafts.map((draft) => {
+      const { messages, answers, changes } = draft;
+      const isLast = draft === this.#drafts.at(-1);
       const entry: Entry = {
-        ...emptyEntry(before, term, time),
-        lastSeq: before.lastSeq + messages.length,
-        lastAt: messages.at(-1)?.at ?? before.lastAt,
-        answered: before.answered + answers.length,
-        prunedUpTo: Math.max(before.prunedUpTo, isLast ? this.prunedUpTo : 0),
+        ...emptyEntry(previous, term, time),
+        lastSeq: previous.lastSeq + messages.length,
+        lastAt: messages.at(-1)?.at ?? previous.lastAt,
+        answered: previous.answered + answers.length,
+        prunedUpTo: Math.max(previous.prunedUpTo, isLast ? this.prunedUpTo : 0),
         messages,
         answers,
-        ...part.identity,
+        ...draft.identity,
         members: [...changes.values()].filter((record) => record !== null),
         removed: [...changes.keys()].filter((id) => changes.get(id) === null),
       };
-      before = entry;
+      previous = entry;
       return entry;
     });
   }
 
-  /**
-   * Returns the part to add `bytes` to. Starts a new part if the last one would exceed the limit.
-   */
-  #partFor(bytes: number, limitBytes: number): Part {
-    let part = this.#parts.at(-1)!;
-    if (part.bytes > HEAD_BYTES && part.bytes + bytes > limitBytes) {
-      this.#parts.push(part = emptyPart());
+  /** Returns the draft to add `bytes` to. Starts a new one if the last would exceed the limit. */
+  #draftWithRoom(bytes: number, limitBytes: number): EntryDraft {
+    let draft = this.#drafts.at(-1)!;
+    if (draft.bytes > HEADER_BYTES && draft.bytes + bytes > limitBytes) {
+      this.#drafts.push(draft = emptyDraft());
     }
-    part.bytes += bytes;
-    return part;
+    draft.bytes += bytes;
+    return draft;
   }
 }
 
@@ -161,7 +159,7 @@ export class OpenBatch {
  * @param maxBytes The maximum size of the copies.
  */
 export function withCopies(snapshot: Entry, sources: readonly Entry[], maxBytes = Infinity): Entry {
-  let freeBytes = MAX_ENTRY_BYTES - HEAD_BYTES - SNAPSHOT_BYTES - HISTORY_BYTES;
+  let freeBytes = MAX_ENTRY_BYTES - HEADER_BYTES - SNAPSHOT_BYTES - HISTORY_BYTES;
   for (const record of snapshot.members) freeBytes -= recordBytes(record.id, record);
   freeBytes = Math.min(freeBytes, maxBytes);
   const messages: Message[] = [];
@@ -197,13 +195,15 @@ function recordBytes(id: MemberId, record: MemberRecord | null): number {
   return texts.reduce((sum, text = "") => sum + maxUtf8Bytes(text), RECORD_BYTES);
 }
 
-function emptyPart(): Part {
-  return { messages: [], answers: [], changes: new Map(), identity: null, bytes: HEAD_BYTES };
+function emptyDraft(): EntryDraft {
+  return { messages: [], answers: [], changes: new Map(), identity: null, bytes: HEADER_BYTES };
 }
 
 /** Returns an upper bound on a string's size in UTF-8. */
 function maxUtf8Bytes(text: string): number {
   let bytes = text.length;
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) bytes += UNIT_BYTES - 1;
+  for (let i = 0; i < text.length; i++) {
+    if (text.charCodeAt(i) > 0x7f) bytes += MAX_BYTES_PER_CODE_UNIT - 1;
+  }
   return bytes;
 }

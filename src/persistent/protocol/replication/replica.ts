@@ -57,7 +57,7 @@ export interface ReplicaOptions extends Omit<CoordinatorOptions, "log" | "epoch"
   readonly name: string;
   /** The address at which other coordinators reach this one, until `moved` is called. */
   readonly address: Address;
-  /** Any 32 bits. */
+  /** An arbitrary 32-bit hash seed. */
   readonly seed: number;
   /** Overrides for the default limits. */
   readonly replication?: Partial<ReplicationLimits>;
@@ -67,12 +67,12 @@ export interface ReplicaOutbox {
   /**
    * Starts a call. The host calls `answered` exactly once, asynchronously and within a few seconds.
    */
-  call(number: number, call: Call): void;
+  call(callId: number, call: Call): void;
   /**
-   * This coordinator has become the leader. The host calls `begin` immediately and drives the
+   * This coordinator has become the leader. The host calls `createTerm` immediately and drives the
    * returned term.
    */
-  lead(begin: (outbox: CoordinatorOutbox) => Term): void;
+  lead(createTerm: (outbox: CoordinatorOutbox) => Term): void;
   /**
    * Another coordinator has become the leader, or none is known (null). If this one was the leader,
    * its term is over, and the host must close the term's connections without sending anything.
@@ -133,16 +133,16 @@ export class Replica {
   /** When the lost tail was last observed. */
   #damageSeenAt: Millis = -Infinity;
   /** This coordinator's latest term as leader, and the earliest time for its next takeover. */
-  #ledTerm: string | null = null;
+  #lastOwnTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
   readonly #lastFull: LastFull = { at: -Infinity, reason: "" };
   readonly #backoff = new ReconnectBackoff();
   /** This coordinator's term, from the start of a takeover attempt. Null while it is a follower. */
   #term: string | null = null;
-  #terms = 0;
+  #termCount = 0;
   /** The term that was last reported to the host, or null. */
-  #followed: string | null = null;
-  #failure: string | null = null;
+  #reportedTerm: string | null = null;
+  #reportedFailure: string | null = null;
   #now: Millis;
   /** After a pause, the coordinator neither follows nor takes over before this time. */
   #quarantinedUntil: Millis = -Infinity;
@@ -169,17 +169,17 @@ export class Replica {
       now: () => this.#now,
       reportFailure: (reason) => this.#reportFailure(reason),
     };
-    this.#tasks = new TaskRunner((number, call) => outbox.call(number, call));
+    this.#tasks = new TaskRunner((callId, call) => outbox.call(callId, call));
     this.#tasks.run(this.#runFollower());
     this.#tasks.run(this.#runPauseCheck());
   }
 
   /** Handles the outcome of a call, which may be a {@linkcode StreamFailure}. */
-  answered(number: number, outcome: unknown, now: Millis): void {
-    this.#advance(now);
-    const isLeading = this.#term !== null && this.#followed === this.#term;
+  answered(callId: number, outcome: unknown, now: Millis): void {
+    this.#advanceClock(now);
+    const isLeading = this.#term !== null && this.#reportedTerm === this.#term;
     if (this.#isQuarantined && !isLeading) this.#reportLeader(null);
-    this.#tasks.answered(number, outcome);
+    this.#tasks.answered(callId, outcome);
   }
 
   /** Answers a follower's ping. */
@@ -187,7 +187,7 @@ export class Replica {
     return {
       term: this.#term,
       index: this.#reader?.ledger.position.index ?? 0,
-      time: this.#time(now),
+      time: this.#groupTime(now),
     };
   }
 
@@ -202,14 +202,14 @@ export class Replica {
     this.#clock.setAhead(ms);
   }
 
-  #time(now = this.#now): Millis {
-    this.#advance(now);
+  #groupTime(now = this.#now): Millis {
+    this.#advanceClock(now);
     return this.#clock.read(now);
   }
 
   // --- pause detection
 
-  #advance(now: Millis): void {
+  #advanceClock(now: Millis): void {
     const { pauseCheckMs, quarantineMs } = this.#context.limits;
     if (now - this.#now > 2 * pauseCheckMs) {
       REPLICATION_COVERAGE_POINTS.replicaPaused.hit();
@@ -240,7 +240,8 @@ export class Replica {
     for (;;) {
       const failure = yield* catchFailure(this.#followAndTakeOver());
       yield* this.#waitOutQuarantine();
-      // Each deletion restarts the grace periods of the operator and then of the previous leader.
+      // Each deletion restarts both grace periods: first the operator's, to restore the stream, and
+      // then the previous leader's, to repair it.
       if (failure instanceof MissingFailure) this.#damagedSince = null;
       else this.#missingSince = null;
       if (failure === null && this.#term !== null) return this.#lead();
@@ -300,27 +301,27 @@ export class Replica {
   /** Returns when the leader is suspected, or when this coordinator has been paused. */
   *#follow(reader: StoreReader, { name }: Leader, term: string): Task<void> {
     const { pingMs, silenceMs } = this.#context.limits;
-    let heardAt = this.#now;
+    let lastPongAt = this.#now;
     for (let wasAbsent = false;;) {
-      const askedAt = this.#now;
+      const sentAt = this.#now;
       const pong = yield* attempt("ping", { name });
       if (this.#isQuarantined) return;
       if (pong instanceof StreamFailure) {
         // A process that was suspended has pinged only once, which isn't enough to suspect the
         // leader.
-        if (askedAt - heardAt >= silenceMs / 2 && this.#now - heardAt >= silenceMs) return;
+        if (sentAt - lastPongAt >= silenceMs / 2 && this.#now - lastPongAt >= silenceMs) return;
       } else if (pong === null) {
         // Allow one miss: the leader may be reconnecting to another server.
         if (wasAbsent) return;
       } else {
         if (pong.term !== term) return;
-        this.#clock.addSample(pong.time, askedAt, this.#now);
+        this.#clock.addSample(pong.time, sentAt, this.#now);
         this.#reportLeader(reader.ledger);
         this.#missingSince = null;
         this.#damagedSince = null;
         this.#reportFailure(null);
         yield* this.#readOrReopen(reader.readTo(pong.index));
-        heardAt = this.#now;
+        lastPongAt = this.#now;
       }
       wasAbsent = pong === null;
       yield* call("pause", { ms: wasAbsent ? pingMs / 2 : pingMs });
@@ -330,20 +331,20 @@ export class Replica {
   *#takeOver(reader: StoreReader): Task<void> {
     const { retryMs } = this.#context.limits;
     yield* this.#readOrReopen(reader.verify());
-    const salvage = this.#parts.salvage(reader, this.#ledTerm);
+    const salvage = this.#parts.salvage(reader, this.#lastOwnTerm);
     if (this.#mustWait(salvage)) return void (yield* call("pause", { ms: retryMs }));
     const { name, tdMs } = this.#options;
-    const term = this.#term = `${name}-${++this.#terms}`;
+    const term = this.#term = `${name}-${++this.#termCount}`;
     const { lastAt, time, members } = salvage.state;
     this.#clock.startTerm(
       Math.max(time, latestTime({ lastAt, members: () => members })),
       this.#now,
     );
     const leader = { name, address: this.#address, tdMs };
-    const start = { term, leader, time: Math.floor(this.#time()), name: this.#epoch };
+    const start = { term, leader, time: Math.floor(this.#groupTime()), name: this.#epoch };
     if (yield* reader.beginTerm(salvage, start)) {
       if (salvage.loss !== null) REPLICATION_COVERAGE_POINTS.restoreRecorded.hit();
-      this.#ledTerm = term;
+      this.#lastOwnTerm = term;
       this.#damagedSince = null;
       if (salvage.problems.length > 0) {
         this.#outbox.warn(describeSalvage(salvage, reader.missingMessages));
@@ -356,18 +357,20 @@ export class Replica {
   }
 
   /**
-   * The previous leader has the most complete state, so it gets the first chance to repair the
-   * store without loss.
+   * Whether to delay the takeover. The previous leader has the most complete state, so it gets the
+   * first chance to repair the store without loss.
    */
   #mustWait({ state, loss, problems }: Salvage): boolean {
     const isUnknown = state.store === "" && problems.length > 0;
     if (loss === null && !isUnknown) this.#damagedSince = null;
-    else if (state.term !== this.#ledTerm) {
+    else if (state.term !== this.#lastOwnTerm) {
       const { silenceMs } = this.#context.limits;
-      // A long wait for the servers barely counts, because the store may have been repaired in the
-      // meantime.
-      const unseenMs = Math.max(0, this.#now - this.#damageSeenAt - silenceMs / 5);
-      this.#damagedSince = this.#damagedSince === null ? this.#now : this.#damagedSince + unseenMs;
+      // Time spent waiting for the servers mostly doesn't count toward the grace period, because
+      // the store may have been repaired in the meantime.
+      const unobservedMs = Math.max(0, this.#now - this.#damageSeenAt - silenceMs / 5);
+      this.#damagedSince = this.#damagedSince === null
+        ? this.#now
+        : this.#damagedSince + unobservedMs;
       this.#damageSeenAt = this.#now;
       if (this.#now - this.#damagedSince < silenceMs) return true;
     }
@@ -387,27 +390,27 @@ export class Replica {
     this.#previousLedger = undefined;
     if (!reader.isBlank) return reader;
     const checkpoint = { ...UNKNOWN_STATE, store: name };
-    const isFirst = yield* call("putCheckpoint", { checkpoint, revision: 0 });
-    return isFirst ? yield* StoreReader.open(reader.stream, options) : null;
+    const isCreator = yield* call("putCheckpoint", { checkpoint, revision: 0 });
+    return isCreator ? yield* StoreReader.open(reader.stream, options) : null;
   }
 
   /**
    * Restarts from the checkpoint if the stream doesn't continue the entries read so far, either
    * because this coordinator was away too long or because the stream has lost entries.
    */
-  *#readOrReopen(reading: Task<boolean>): Task<void> {
-    if (yield* reading) return;
+  *#readOrReopen(readTask: Task<boolean>): Task<void> {
+    if (yield* readTask) return;
     REPLICATION_COVERAGE_POINTS.reopened.hit();
     this.#previousLedger = this.#reader!.latestLedger;
     this.#reader = null;
-    throw new StreamFailure("the stream lacks entries that it had; reading it again");
+    throw new StreamFailure("the stream has lost entries; reading it again");
   }
 
   // --- leading
 
   #lead(): void {
     const { ledger, stream } = this.#reader!;
-    const beganAt = this.#now;
+    const startedAt = this.#now;
     const space = this.#parts.makeSpace(this.#context, ledger, stream, this.#lastFull);
     const log = this.#parts.makeLog(ledger, stream, space, this.#context.limits.entryBytes);
     const address = formatAddress(ledger.leader!.address);
@@ -419,26 +422,26 @@ export class Replica {
       log,
       space,
       warn: (reason) => this.#outbox.warn(reason),
-      time: (now) => this.#time(now),
-      isStoreFailing: () => this.#failure !== null,
+      time: (now) => this.#groupTime(now),
+      isStoreFailing: () => this.#reportedFailure !== null,
       hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
         // Back off, so that a recurring failure doesn't fill the stream with new terms.
-        if (this.#now - beganAt >= this.#context.limits.silenceMs) this.#backoff.reset();
-        this.#nextTermAt = this.#backoff.after(beganAt);
+        if (this.#now - startedAt >= this.#context.limits.silenceMs) this.#backoff.reset();
+        this.#nextTermAt = this.#backoff.after(startedAt);
         this.#term = null;
         this.#reportLeader(null);
         this.#tasks.run(this.#runFollower());
       },
     };
-    this.#followed = this.#term;
+    this.#reportedTerm = this.#term;
     this.#reportFailure(null);
     const epoch = this.#epoch;
     this.#outbox.lead((outbox) =>
       new Term(
         context,
-        this.#parts.makeCoordinator({ ...this.#options, log, epoch }, outbox, this.#time()),
+        this.#parts.makeCoordinator({ ...this.#options, log, epoch }, outbox, this.#groupTime()),
         this.#parts.makeMaintenance(context),
       )
     );
@@ -446,36 +449,38 @@ export class Replica {
 
   /** A short name for this coordinator's latest term. */
   get #epoch(): string {
-    return `${this.#options.name.slice(-12)}-${this.#terms}`;
+    return `${this.#options.name.slice(-12)}-${this.#termCount}`;
   }
 
   #reportLeader(ledger: Ledger | null): void {
     const term = ledger?.term ?? null;
-    if (term === this.#followed) return;
-    this.#followed = term;
+    if (term === this.#reportedTerm) return;
+    this.#reportedTerm = term;
     this.#outbox.follow(ledger?.leader ?? null);
   }
 
   #reportFailure(reason: string | null): void {
-    if (reason === this.#failure) return;
-    this.#failure = reason;
+    if (reason === this.#reportedFailure) return;
+    this.#reportedFailure = reason;
     this.#outbox.reportFailure(reason);
   }
 }
 
 /** Describes the damage to a store, and how the new term recovered from it. */
 function describeSalvage({ state, loss, problems }: Salvage, missing: readonly Deletion[]): string {
-  const found = problems.join(", and ");
-  if (state.store === "") return `${found}: the group goes on as a new store`;
-  const lost = missing.slice(0, MAX_LISTED_GAPS).map(({ first, last }) =>
+  const problemText = problems.join(", and ");
+  if (state.store === "") return `${problemText}: the group continues with a new store`;
+  const lostRanges = missing.slice(0, MAX_LISTED_GAPS).map(({ first, last }) =>
     describeRange(first, last)
   );
-  if (missing.length > MAX_LISTED_GAPS) lost.push(`others up to ${missing.at(-1)!.last}`);
+  if (missing.length > MAX_LISTED_GAPS) lostRanges.push(`others up to ${missing.at(-1)!.last}`);
   if (loss !== null) {
-    const known = loss.upTo > loss.after ? `at least up to ${loss.upTo}` : "if there were any";
-    lost.push(`messages after ${loss.after}, ${known},`);
+    const upperBound = loss.upTo > loss.after ? `at least up to ${loss.upTo}` : "if there were any";
+    lostRanges.push(`messages after ${loss.after}, ${upperBound},`);
   }
-  if (lost.length === 0) return `${found}: the store has been repaired`;
-  const isOne = loss === null && missing[0]!.first === missing.at(-1)!.last;
-  return `${found}: ${lost.join(" and ")} ${isOne ? "is" : "are"} lost, and members are told`;
+  if (lostRanges.length === 0) return `${problemText}: the store has been repaired`;
+  const isSingleMessage = loss === null && missing[0]!.first === missing.at(-1)!.last;
+  return `${problemText}: ${lostRanges.join(" and ")} ${
+    isSingleMessage ? "is" : "are"
+  } lost, and members will be notified`;
 }

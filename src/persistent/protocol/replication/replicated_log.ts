@@ -38,13 +38,13 @@ export class ReplicatedLog implements MessageLog {
   readonly #space: StoreSpace;
   readonly #term: string;
   readonly #entryBytes: number;
-  readonly #loaded = new LoadedMessages();
+  readonly #pageCache = new LoadedMessages();
   #lookups: TimeLookup[] = [];
   #batch: OpenBatch;
   #answersBefore: Millis = 0;
   /** Missing messages that aren't recorded in the history yet. */
-  #missing: Deletion[] = [];
-  /** Null unless a snapshot entry is due. */
+  #unrecordedDeletions: Deletion[] = [];
+  /** The argument of the pending `requestSnapshot` call, or null if no snapshot is due. */
   #snapshotCopiesBefore: number | null = null;
 
   /** Creates the log for the term that the ledger's latest entry started. */
@@ -90,7 +90,7 @@ export class ReplicatedLog implements MessageLog {
 
   /** Whether a write is due even without input. */
   get isDue(): boolean {
-    return this.#snapshotCopiesBefore !== null || this.#missing.length > 0 ||
+    return this.#snapshotCopiesBefore !== null || this.#unrecordedDeletions.length > 0 ||
       this.#space.isCheckDue;
   }
 
@@ -112,7 +112,7 @@ export class ReplicatedLog implements MessageLog {
    */
   recordMissing(): Deletion[] {
     const recorded: Deletion[] = [];
-    for (const missing of this.#missing.splice(0)) {
+    for (const missing of this.#unrecordedDeletions.splice(0)) {
       const { last } = missing;
       const first = Math.max(missing.first, this.#ledger.position.prunedUpTo + 1);
       if (first > last || isRecorded(this.history, { first, last })) continue;
@@ -186,7 +186,8 @@ export class ReplicatedLog implements MessageLog {
   }
 
   /**
-   * As of the latest entry, which is enough because the coordinator only calls this when it starts.
+   * Returns the members as of the latest entry. That suffices, because the coordinator only calls
+   * this at startup.
    */
   members(): Iterable<MemberRecord> {
     return this.#ledger.members();
@@ -196,7 +197,7 @@ export class ReplicatedLog implements MessageLog {
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const { lastSeq, prunedUpTo } = this.#ledger.position;
     const from = Math.max(after, prunedUpTo);
-    const messages = this.#loaded.after(from, maxMessages, maxBytes);
+    const messages = this.#pageCache.after(from, maxMessages, maxBytes);
     const isMiss = messages === null && from < lastSeq &&
       !isRecorded(this.history, { first: from + 1, last: from + 1 });
     if (isMiss) this.cacheMisses.add(from);
@@ -207,22 +208,22 @@ export class ReplicatedLog implements MessageLog {
   *load(after: number): Task<void> {
     const { position } = this.#ledger;
     if (after < position.prunedUpTo || after >= position.lastSeq) return;
-    if (this.#loaded.after(after, 1, 0) !== null) return;
+    if (this.#pageCache.after(after, 1, 0) !== null) return;
     const { messages, missing } = yield* this.#stream.messagesAfter(after, position);
-    if (missing === null) this.#loaded.add(messages);
-    else this.#missing.push(missing);
+    if (missing === null) this.#pageCache.add(messages);
+    else this.#unrecordedDeletions.push(missing);
   }
 
   /** Checks whether the oldest messages that members may need are missing. */
   *checkOldest(): Task<void> {
     const oldest = yield* this.#stream.next(1, this.#ledger.position.index);
-    if (oldest !== null) yield* this.#checkBefore(oldest);
+    if (oldest !== null) yield* this.#checkMissingBefore(oldest);
   }
 
-  *#checkBefore(entry: Entry): Task<void> {
+  *#checkMissingBefore(entry: Entry): Task<void> {
     const missing = yield* this.#stream.missingBefore(entry);
     if (missing === null || missing.last <= this.#ledger.position.prunedUpTo) return;
-    this.#missing.push(missing);
+    this.#unrecordedDeletions.push(missing);
   }
 
   firstSince(at: Millis): number {
@@ -230,8 +231,8 @@ export class ReplicatedLog implements MessageLog {
     if (lastSeq === 0 || at > lastAt) {
       return this.#batch.messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
     }
-    const earlier = this.#lookups.filter(({ from }) => from <= at);
-    return Math.max(prunedUpTo + 1, ...earlier.map(({ seq }) => seq));
+    const earlierLookups = this.#lookups.filter(({ from }) => from <= at);
+    return Math.max(prunedUpTo + 1, ...earlierLookups.map(({ seq }) => seq));
   }
 
   /** Finds the first message at or after `at`, so that `firstSince` is exact for that time. */
@@ -244,12 +245,12 @@ export class ReplicatedLog implements MessageLog {
       const entry = yield* this.#stream.next(from, index);
       if (entry === null) return; // The stream has lost its tail, so the next append will be refused.
       // A member that resumes here must be notified of lost messages that it would have received.
-      yield* this.#checkBefore(entry);
+      yield* this.#checkMissingBefore(entry);
       const message = entry.messages.find((message) => message.at >= at);
-      // If no message matches, it was in a deleted entry.
+      // If no message matches, the matching message was in a deleted entry.
       lookup = { from: at, to: message?.at ?? at, seq: message?.seq ?? entry.lastSeq + 1 };
     }
-    const others = this.#lookups.filter((other) => other !== lookup);
-    this.#lookups = [lookup, ...others.slice(0, MAX_LOOKUPS - 1)];
+    const otherLookups = this.#lookups.filter((other) => other !== lookup);
+    this.#lookups = [lookup, ...otherLookups.slice(0, MAX_LOOKUPS - 1)];
   }
 }

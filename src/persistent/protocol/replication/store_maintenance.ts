@@ -32,10 +32,10 @@ export class StoreMaintenance {
   /** Turns don't wait for the bucket while it is failing. */
   #isBucketFailing = false;
   /** When the bucket was first found missing, or null while it exists. */
-  #missingSince: Millis | null = null;
+  #bucketMissingSince: Millis | null = null;
   /** The stream's bounds at the last check for lost messages. */
   #checkedFirst = 1;
-  #holes: number | null = null;
+  #checkedHoles: number | null = null;
 
   constructor(context: MaintenanceContext) {
     this.#context = context;
@@ -61,12 +61,14 @@ export class StoreMaintenance {
     const { index } = ledger.position;
     const { first, last, holes } = yield* stream.bounds();
     if (last < index || last > ledger.position.index || first > ledger.position.index) return false;
-    if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isNearlyFull) {
+    if (
+      first > space.snapshotIndex || holes > (this.#checkedHoles ?? holes) && !space.isNearlyFull
+    ) {
       REPLICATION_COVERAGE_POINTS.trimNoticed.hit();
       warn("entries have been deleted from the stream: storing the members again");
       log.requestSnapshot(holes > 0 ? Infinity : first);
     }
-    this.#holes = holes;
+    this.#checkedHoles = holes;
     space.check(first);
     if (first > this.#checkedFirst) yield* log.checkOldest();
     this.#checkedFirst = Math.max(this.#checkedFirst, first);
@@ -83,13 +85,13 @@ export class StoreMaintenance {
       const isSaved = checkpoint !== undefined && (yield* saveCheckpoint("checkpoint", checkpoint));
       yield* this.#saveLatest();
       this.#isBucketFailing = false;
-      this.#missingSince = null;
+      this.#bucketMissingSince = null;
       return isSaved ? checkpoint : undefined;
     } catch (error) {
       if (!(error instanceof MissingFailure)) throw error;
-      if (this.#missingSince === null) warn(`${error.message}: it will be created again`);
-      this.#missingSince ??= now();
-      if (now() - this.#missingSince < limits.recreateMs) return undefined;
+      if (this.#bucketMissingSince === null) warn(`${error.message}: it will be created again`);
+      this.#bucketMissingSince ??= now();
+      if (now() - this.#bucketMissingSince < limits.recreateMs) return undefined;
       yield* call("create", {});
       yield* this.#saveLatest();
       this.#isBucketFailing = false;
@@ -97,7 +99,10 @@ export class StoreMaintenance {
     }
   }
 
-  /** Tries twice, because a conflict is usually with this leader's own maintenance. */
+  /**
+   * Saves the `latest` checkpoint. Tries twice, because a conflict is usually with this leader's
+   * own maintenance.
+   */
   *#saveLatest(): Task<void> {
     const { state } = this.#context.ledger;
     if ((yield* saveCheckpoint("latest", state)) || (yield* saveCheckpoint("latest", state))) {
@@ -105,16 +110,19 @@ export class StoreMaintenance {
     }
   }
 
-  /** The stream keeps a snapshot, so that it can be read without the bucket. */
+  /**
+   * Purges unneeded entries, but keeps a snapshot, so that the stream can be read without the
+   * bucket.
+   */
   *#purge(checkpoint: Checkpoint, first: number): Task<void> {
     const { stream, ledger, log, space } = this.#context;
     const { index, lastSeq, prunedUpTo } = ledger.position;
-    const needed = lastSeq === 0
+    const firstNeededIndex = lastSeq === 0
       ? index
-      : yield* stream.find((mark) => mark.lastSeq > prunedUpTo, index);
-    const unneeded = Math.min(checkpoint.index, needed);
-    if (unneeded > space.snapshotIndex) log.requestSnapshot();
-    const before = Math.min(unneeded, space.snapshotIndex);
+      : yield* stream.find((position) => position.lastSeq > prunedUpTo, index);
+    const purgeableBefore = Math.min(checkpoint.index, firstNeededIndex);
+    if (purgeableBefore > space.snapshotIndex) log.requestSnapshot();
+    const before = Math.min(purgeableBefore, space.snapshotIndex);
     if (before <= Math.max(1, first)) return;
     REPLICATION_COVERAGE_POINTS.purged.hit();
     this.#checkedFirst = before;

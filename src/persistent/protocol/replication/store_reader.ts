@@ -46,7 +46,7 @@ import {
 
 export interface ReaderOptions {
   readonly limits: ReplicationLimits;
-  /** Any 32 bits. */
+  /** An arbitrary 32-bit hash seed. */
   readonly seed: number;
   /** This coordinator's ledger from before the store had to be reopened. */
   readonly previousLedger?: Ledger | undefined;
@@ -77,8 +77,8 @@ export interface TermStart {
 }
 
 /**
- * Its tasks throw a `StreamFailure` if the servers don't answer, if the stream doesn't exist, or if
- * a copy to it hasn't finished. Damage never makes them throw.
+ * The methods are tasks, which throw a `StreamFailure` if the servers don't answer, if the stream
+ * doesn't exist, or if a copy to it hasn't finished. They never throw because of damage.
  */
 export class StoreReader {
   readonly stream: EntryStream;
@@ -91,12 +91,12 @@ export class StoreReader {
   #hasSkipped = false;
   #problems: string[] = [];
   /** The stream's last index when it was opened. */
-  #openedTo = 0;
+  #lastIndexAtOpen = 0;
   /**
    * The ranges of missing messages, oldest first, and the last message accounted for while opening.
    */
   #gaps: Deletion[] = [];
-  #openedSeq = 0;
+  #lastSeqAtOpen = 0;
 
   /** Reads a store up to its end. */
   static *open(stream: EntryStream, options: ReaderOptions): Task<StoreReader> {
@@ -136,10 +136,10 @@ export class StoreReader {
    */
   get missingMessages(): Deletion[] {
     const { lastSeq, prunedUpTo, members, history = EMPTY_HISTORY } = this.#ledger.state;
-    const delivered = members.reduce((least, { cursor }) => Math.min(least, cursor), lastSeq);
-    const needed = Math.max(prunedUpTo, delivered) + 1;
+    const minCursor = members.reduce((min, { cursor }) => Math.min(min, cursor), lastSeq);
+    const firstNeededSeq = Math.max(prunedUpTo, minCursor) + 1;
     return this.#gaps
-      .map(({ first, last }) => ({ first: Math.max(first, needed), last }))
+      .map(({ first, last }) => ({ first: Math.max(first, firstNeededSeq), last }))
       .filter((gap) => gap.first <= gap.last && !isRecorded(history, gap));
   }
 
@@ -155,7 +155,7 @@ export class StoreReader {
 
   // --- reading
 
-  /** The bucket is read first, so that it is ahead of the stream only after a restore. */
+  /** Reads the bucket before the stream, so that the bucket can only be ahead after a restore. */
   *#open(): Task<void> {
     yield* this.#readBucket("checkpoint");
     yield* this.#readBucket("latest");
@@ -164,8 +164,8 @@ export class StoreReader {
       throw new StreamFailure("a restore or a migration to it hasn't finished: run that again");
     }
     const { last } = this.#bounds = yield* this.stream.bounds();
-    this.#openedTo = last;
-    if (checkpoint !== undefined) yield* this.#beginAt(checkpoint);
+    this.#lastIndexAtOpen = last;
+    if (checkpoint !== undefined) yield* this.#startFromCheckpoint(checkpoint);
     for (let from = this.#ledger.position.index + 1; from <= last;) {
       const entries = yield* this.stream.readBatch(from, last);
       for (const entry of entries) this.#applyEntry(entry);
@@ -182,15 +182,17 @@ export class StoreReader {
   }
 
   /** Starts from a checkpoint, if the stream continues from it. */
-  *#beginAt(checkpoint: Checkpoint): Task<void> {
+  *#startFromCheckpoint(checkpoint: Checkpoint): Task<void> {
     const { limits, seed, onEntry } = this.#options;
     if (checkpoint.index > this.#bounds.last) return;
     const entry = yield* this.stream.next(checkpoint.index, this.#bounds.last);
-    const isOwn = entry?.index === checkpoint.index;
-    if (isOwn ? entry.term !== checkpoint.term : entry && entry.time < checkpoint.time) return;
+    const isCheckpointEntry = entry?.index === checkpoint.index;
+    if (
+      isCheckpointEntry ? entry.term !== checkpoint.term : entry && entry.time < checkpoint.time
+    ) return;
     this.#ledger = new Ledger(checkpoint, limits, seed);
-    if (this.#bounds.first <= checkpoint.index) this.#openedSeq = checkpoint.lastSeq;
-    if (!isOwn || !entry.isSnapshot) return;
+    if (this.#bounds.first <= checkpoint.index) this.#lastSeqAtOpen = checkpoint.lastSeq;
+    if (!isCheckpointEntry || !entry.isSnapshot) return;
     // A snapshot may have copies of answers.
     this.#ledger.apply(entry);
     onEntry?.(entry);
@@ -201,7 +203,8 @@ export class StoreReader {
     const ledger = this.#ledger;
     const { index } = ledger.position;
     if (index === 0 && entry.index === 1 && !ledger.isComplete && entry.leader !== null) {
-      // Earlier versions have the name only in the bucket, and took it from their first leader.
+      // Older mpcomm versions keep the store's name only in the bucket. It is their first leader's
+      // name.
       ledger.adopt({ ...UNKNOWN_STATE, store: entry.leader.name });
     }
     if (entry.index > index + 1) {
@@ -210,11 +213,12 @@ export class StoreReader {
       // deleted.
       else if (!ledger.isComplete) this.#adoptWitnessBefore(entry);
     }
-    // After a restore, a replaced leader may have found the stream's end where it expected it.
+    // After a restore, a deposed leader's append may have succeeded because the stream happened to
+    // end at the expected index. Such an entry is skipped.
     const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isNext(entry);
     if (isStray && !entry.isSnapshot) return;
-    this.#recordGap(this.#openedSeq, entry);
-    this.#openedSeq = entry.lastSeq;
+    this.#recordGap(this.#lastSeqAtOpen, entry);
+    this.#lastSeqAtOpen = entry.lastSeq;
     ledger.apply(entry);
     this.#options.onEntry?.(entry);
     if (entry.isSnapshot) {
@@ -224,9 +228,9 @@ export class StoreReader {
       if (entry.index === this.#bounds.first) ledger.checkpointNow();
     }
     if (!this.#hasSkipped && ledger.isComplete) return;
-    const same = [...this.#bucket.values()]
+    const matchingCheckpoint = [...this.#bucket.values()]
       .find(({ index, term }) => index === entry.index && term === entry.term);
-    if (same !== undefined) this.#adopt(same);
+    if (matchingCheckpoint !== undefined) this.#adopt(matchingCheckpoint);
   }
 
   /** @param after The last message in the stream before this entry. */
@@ -269,8 +273,8 @@ export class StoreReader {
    */
   *readTo(last: number): Task<boolean> {
     const ledger = this.#ledger;
-    while (Math.max(ledger.position.index, this.#openedTo) < last) {
-      const from = Math.max(ledger.position.index, this.#openedTo) + 1;
+    while (Math.max(ledger.position.index, this.#lastIndexAtOpen) < last) {
+      const from = Math.max(ledger.position.index, this.#lastIndexAtOpen) + 1;
       const entries = yield* this.stream.readBatch(from, last);
       if (entries.length === 0) break;
       for (const entry of entries) {
@@ -291,7 +295,7 @@ export class StoreReader {
     const { silenceMs, retryMs } = this.#options.limits;
     for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += retryMs) {
       const { last } = this.#bounds = yield* this.stream.bounds();
-      if (last >= Math.max(this.#ledger.position.index, this.#openedTo)) {
+      if (last >= Math.max(this.#ledger.position.index, this.#lastIndexAtOpen)) {
         return yield* this.readTo(last);
       }
       if (this.stream.wasDeleted) break;
@@ -306,13 +310,14 @@ export class StoreReader {
    */
   *verify(): Task<boolean> {
     const { index } = this.#ledger.position;
-    const known = this.#bucket.get("latest");
+    const previousLatest = this.#bucket.get("latest");
     const failure = yield* catchFailure(this.#readBucket("latest"));
     // A takeover doesn't wait for the bucket unless the stream's tail is missing.
     if (failure !== null && index < this.#bounds.last) throw failure;
     const latest = this.#bucket.get("latest");
     // A lagging server may have hidden the checkpoint that fills a gap.
-    const isNewer = latest !== undefined && (known === undefined || isLater(latest, known));
+    const isNewer = latest !== undefined &&
+      (previousLatest === undefined || isLater(latest, previousLatest));
     if (isNewer && !this.#ledger.isComplete) return false;
     const entry = index === 0 ? null : yield* this.stream.get(index);
     return entry === null || entry.term === this.#ledger.term;
@@ -328,32 +333,33 @@ export class StoreReader {
   salvage(ownTerm: string | null = null): Salvage {
     const { first, last, isRestored } = this.#bounds;
     const ledger = this.#ledger;
-    const read = ledger.state;
-    const witness = findLatest(this.#witnesses.filter((witness) => isLater(witness, read)));
+    const streamState = ledger.state;
+    const witness = findLatest(this.#witnesses.filter((witness) => isLater(witness, streamState)));
     const problems = [...this.#problems];
-    let state = read;
+    let state = streamState;
     let isLost = false;
     let upTo = 0;
     let lostMembers = {};
-    if (witness !== undefined && (witness.index > last || witness.index <= read.index)) {
-      const isOwn = witness.term === ownTerm;
+    if (witness !== undefined && (witness.index > last || witness.index <= streamState.index)) {
+      const isOwnTerm = witness.term === ownTerm;
       const isEmpty = this.#isEmpty;
       problems.push(isEmpty ? "the stream is empty" : "the stream is an older copy");
-      const isSame = witness.lastSeq === read.lastSeq && witness.store === read.store;
-      if (isEmpty || isOwn && isSame) {
+      const hasSameMessages = witness.lastSeq === streamState.lastSeq &&
+        witness.store === streamState.store;
+      if (isEmpty || isOwnTerm && hasSameMessages) {
         state = witness;
-        isLost = !isOwn;
+        isLost = !isOwnTerm;
       } else {
-        state = ledger.isComplete ? read : rolledBack(witness, read);
+        state = ledger.isComplete ? streamState : rollBackWitness(witness, streamState);
         isLost = true;
       }
       state = { ...state, time: witness.time + 1 };
       upTo = witness.lastSeq;
     } else {
-      state = witness ?? read;
+      state = witness ?? streamState;
       if (first > last && last > 0) problems.push("the stream has been purged");
-      else if (!this.stream.isForeign(read.index + 1, last)) {
-        problems.push(describeMissing(read.index + 1, last));
+      else if (!this.stream.isForeign(streamState.index + 1, last)) {
+        problems.push(describeMissing(streamState.index + 1, last));
       }
       isLost = !this.stream.isForeign(state.index + 1, last);
       if (witness === undefined && !ledger.isComplete && last > 0) {
@@ -374,7 +380,7 @@ export class StoreReader {
   }
 
   /**
-   * Appends the first entry of a term: a snapshot of the salvaged state, with copies of the
+   * Appends the first entry of a term: a snapshot of the recovered state, with copies of the
    * messages and answers that the stream's tail has lost but this coordinator still has in memory.
    * Returns false if the append is refused.
    */
@@ -393,12 +399,15 @@ export class StoreReader {
     // The previous ledger has the answers, unless the store continues from an earlier state.
     const { position } = this.latestLedger;
     const ledger = position.answered <= state.answered ? this.latestLedger : this.#ledger;
-    const lost = yield* this.#lostEntries(ledger);
-    const entry = withCopies({ ...snapshot, leader }, lost);
+    const lostEntries = yield* this.#findLostEntries(ledger);
+    const entry = withCopies({ ...snapshot, leader }, lostEntries);
     if (!(yield* this.stream.append(entry))) return false;
     const { index, lastSeq } = this.#ledger.position;
     if (this.#isEmpty) this.#gaps = [];
-    this.#recordGap(this.#isEmpty ? 0 : index > this.#openedTo ? lastSeq : this.#openedSeq, entry);
+    this.#recordGap(
+      this.#isEmpty ? 0 : index > this.#lastIndexAtOpen ? lastSeq : this.#lastSeqAtOpen,
+      entry,
+    );
     ledger.apply(this.stream.track(entry));
     if (this.#isEmpty) ledger.checkpointNow();
     this.#ledger = ledger;
@@ -410,11 +419,11 @@ export class StoreReader {
 
   /**
    * Repairs a store that no coordinator is serving, as a starting coordinator would: writes the
-   * salvaged state to the stream and the bucket. Returns false if a coordinator has written in the
+   * recovered state to the stream and the bucket. Returns false if a coordinator has written in the
    * meantime.
    */
-  *repair(salvage: Salvage, start: TermStart): Task<boolean> {
-    if (!(yield* this.beginTerm(salvage, start))) return false;
+  *repair(plan: Salvage, start: TermStart): Task<boolean> {
+    if (!(yield* this.beginTerm(plan, start))) return false;
     const checkpoint = this.#ledger.checkpoint(0);
     if (checkpoint !== undefined && !(yield* saveCheckpoint("checkpoint", checkpoint))) {
       return false;
@@ -423,7 +432,7 @@ export class StoreReader {
   }
 
   /** Returns the ledger's recent entries that the stream no longer has. */
-  *#lostEntries(ledger: Ledger): Task<readonly Entry[]> {
+  *#findLostEntries(ledger: Ledger): Task<readonly Entry[]> {
     const { recent } = ledger;
     const { first, last, holes } = this.#bounds;
     if (this.#isEmpty) return recent;
@@ -448,7 +457,7 @@ function findLatest(states: readonly Checkpoint[]): Checkpoint | undefined {
  * Returns a witness's roster, adjusted to an earlier state of the store whose own roster is
  * unknown.
  */
-function rolledBack(witness: Checkpoint, earlier: Checkpoint): Checkpoint {
+function rollBackWitness(witness: Checkpoint, earlier: Checkpoint): Checkpoint {
   const { lastSeq } = earlier;
   const members = witness.members.map(({ queued, ...record }) => ({
     ...record,

@@ -23,22 +23,22 @@ import { call, FullFailure, StreamFailure, type Task } from "./tasks.ts";
  * The approximate storage overhead of an entry, of a member's record or a message, and of a history
  * item.
  */
-const ENTRY_BYTES = 320;
-const ITEM_BYTES = 192;
+const ENTRY_OVERHEAD_BYTES = 320;
+const ITEM_OVERHEAD_BYTES = 192;
 const HISTORY_ITEM_BYTES = 64;
 
 /** The maximum padding in one entry. */
-const PADDING_MAX_BYTES = 768 * 1024;
+const MAX_PADDING_BYTES = 768 * 1024;
 
 /** The reserve is over-allocated by this factor, so that it consists of few entries. */
-const GROWTH = 1.25;
+const GROWTH_FACTOR = 1.25;
 
 /** The maximum number of entries that one compaction deletes individually. */
-const DELETIONS_MAX = 256;
+const MAX_DELETIONS_PER_COMPACTION = 256;
 
 /** Returns the space needed for a message and its answer. */
 export function spaceFor(payloadBytes: number): number {
-  return payloadBytes + ITEM_BYTES;
+  return payloadBytes + ITEM_OVERHEAD_BYTES;
 }
 
 /**
@@ -46,13 +46,16 @@ export function spaceFor(payloadBytes: number): number {
  * other entries may have these indexes.
  */
 export function* releaseReserve(stream: EntryStream, indexes: readonly number[]): Task<boolean> {
-  const found = [...(yield* paddingAt(stream, indexes)).keys()];
-  yield* stream.delete(found);
-  return found.length > 0;
+  const paddingIndexes = [...(yield* readPaddingSizes(stream, indexes)).keys()];
+  yield* stream.delete(paddingIndexes);
+  return paddingIndexes.length > 0;
 }
 
 /** Returns the sizes of the padding entries among `indexes`. */
-function* paddingAt(stream: EntryStream, indexes: readonly number[]): Task<Map<number, number>> {
+function* readPaddingSizes(
+  stream: EntryStream,
+  indexes: readonly number[],
+): Task<Map<number, number>> {
   const sizes = new Map<number, number>();
   for (const index of indexes) {
     const padding = (yield* stream.get(index))?.padding;
@@ -78,7 +81,7 @@ export class StoreSpace {
   readonly #context: StreamContext;
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
-  readonly #lastFull: LastFull;
+  readonly #lastFullFailure: LastFull;
   #snapshotIndex: number;
   /**
    * The sizes of the padding entries by index. Null until those of earlier terms have been looked
@@ -103,7 +106,7 @@ export class StoreSpace {
     this.#context = context;
     this.#ledger = ledger;
     this.#stream = stream;
-    this.#lastFull = lastFull;
+    this.#lastFullFailure = lastFull;
     this.#snapshotIndex = ledger.position.index;
   }
 
@@ -114,13 +117,13 @@ export class StoreSpace {
 
   /** Why the latest messages were refused, or null if they were accepted. */
   get fullReason(): string | null {
-    return this.#isFull ? this.#lastFull.reason : null;
+    return this.#isFull ? this.#lastFullFailure.reason : null;
   }
 
   /** Whether the servers have refused a write recently. */
   get isNearlyFull(): boolean {
     return this.#isFull ||
-      this.#context.now() - this.#lastFull.at < this.#context.limits.patienceMs;
+      this.#context.now() - this.#lastFullFailure.at < this.#context.limits.patienceMs;
   }
 
   /** Whether a turn should start even without input. */
@@ -134,7 +137,8 @@ export class StoreSpace {
   get #baseBytes(): number {
     const { size, history: { epochs, restores, deletions, changed } } = this.#ledger;
     const items = epochs.length + 2 * restores.length + deletions.length + changed.length;
-    return this.#context.limits.reserveBytes + 4 * (ITEM_BYTES * size + HISTORY_ITEM_BYTES * items);
+    return this.#context.limits.reserveBytes +
+      4 * (ITEM_OVERHEAD_BYTES * size + HISTORY_ITEM_BYTES * items);
   }
 
   /**
@@ -165,7 +169,7 @@ export class StoreSpace {
       if (!(error instanceof FullFailure)) throw error;
       // The coordinator has already accepted these messages, so only ending the term can roll them
       // back.
-      if (!(yield* this.#release(error)) || entry.messages.length > 0) throw error;
+      if (!(yield* this.#releaseReserve(error)) || entry.messages.length > 0) throw error;
       yield* this.#append(entry);
     }
   }
@@ -183,7 +187,8 @@ export class StoreSpace {
     this.#ledger.apply(this.#stream.track(entry));
     if (entry.isSnapshot) this.#snapshotIndex = entry.index;
     const { members, answers, history } = entry;
-    this.#writtenBytes += ENTRY_BYTES + ITEM_BYTES * (members.length + answers.length);
+    this.#writtenBytes += ENTRY_OVERHEAD_BYTES +
+      ITEM_OVERHEAD_BYTES * (members.length + answers.length);
     if (history !== undefined) this.#writtenBytes += HISTORY_ITEM_BYTES * history.epochs.length;
   }
 
@@ -210,7 +215,7 @@ export class StoreSpace {
     this.#allowedBytes = Infinity;
     if (!this.isNearlyFull) {
       if (this.#reservedBytes >= this.#baseBytes + Math.min(totalBytes, MAX_ENTRY_BYTES)) return;
-      if (yield* this.#fits(this.#grow(GROWTH * totalBytes))) return;
+      if (yield* this.#tryPadding(this.#growReserve(GROWTH_FACTOR * totalBytes))) return;
     }
     if (this.#ledger.position.prunedUpTo > this.#compactedUpTo) {
       yield* this.#compact();
@@ -219,7 +224,7 @@ export class StoreSpace {
     this.#allowedBytes = 0;
     for (const bytes of [totalBytes, minBytes]) {
       if (bytes >= this.#refusedBytes) continue;
-      if (yield* this.#fits(this.#probe(bytes))) {
+      if (yield* this.#tryPadding(this.#probe(bytes))) {
         this.#allowedBytes = bytes;
         this.#isFull = false;
         return;
@@ -233,42 +238,46 @@ export class StoreSpace {
    * fit, otherwise null.
    */
   allocate(payloadBytes: number): string | null {
-    if (spaceFor(payloadBytes) > this.#allowedBytes) return this.#lastFull.reason;
+    if (spaceFor(payloadBytes) > this.#allowedBytes) return this.#lastFullFailure.reason;
     this.#allowedBytes -= spaceFor(payloadBytes);
     return null;
   }
 
-  /** Writes padding. If that doesn't fit, the reserve is released. */
-  *#fits(padding: Task<void>): Task<boolean> {
+  /**
+   * Runs a task that writes padding, and returns whether it fit. If not, the reserve is released.
+   */
+  *#tryPadding(padding: Task<void>): Task<boolean> {
     try {
       yield* padding;
       return true;
     } catch (error) {
       if (!(error instanceof FullFailure)) throw error;
       // A stream that ends with a deleted entry would look as if it had lost data.
-      if (yield* this.#release(error)) yield* this.#append(this.#emptyEntry());
+      if (yield* this.#releaseReserve(error)) yield* this.#append(this.#emptyEntry());
       return false;
     }
   }
 
   /** Grows the reserve to cover entries of `entryBytes`. */
-  *#grow(entryBytes: number): Task<void> {
-    const bytes = Math.ceil(this.#baseBytes + Math.min(entryBytes, GROWTH * MAX_ENTRY_BYTES));
+  *#growReserve(entryBytes: number): Task<void> {
+    const bytes = Math.ceil(
+      this.#baseBytes + Math.min(entryBytes, GROWTH_FACTOR * MAX_ENTRY_BYTES),
+    );
     if (this.#reserve === null) {
-      this.#reserve = yield* paddingAt(this.#stream, this.#ledger.reserve);
+      this.#reserve = yield* readPaddingSizes(this.#stream, this.#ledger.reserve);
       for (const size of this.#reserve.values()) this.#reservedBytes += size;
     }
     // Grow geometrically: each new member raises the base slightly, which shouldn't cost an entry
     // every time.
     if (this.#reservedBytes < bytes) {
-      yield* this.#pad(Math.max(bytes, GROWTH * this.#reservedBytes));
+      yield* this.#pad(Math.max(bytes, GROWTH_FACTOR * this.#reservedBytes));
     }
   }
 
   /** Appends padding until the reserve has `bytes`. */
   *#pad(bytes: number): Task<void> {
     while (this.#reservedBytes < bytes) {
-      const size = Math.min(Math.ceil(bytes - this.#reservedBytes), PADDING_MAX_BYTES);
+      const size = Math.min(Math.ceil(bytes - this.#reservedBytes), MAX_PADDING_BYTES);
       const reserve = [...this.#reserve!.keys()];
       yield* this.#append({ ...this.#emptyEntry(), padding: new Uint8Array(size), reserve });
       this.#reserve!.set(this.#ledger.position.index, size);
@@ -278,10 +287,10 @@ export class StoreSpace {
 
   /** Tests whether `bytes` fit in addition to the reserve. */
   *#probe(bytes: number): Task<void> {
-    yield* this.#grow(bytes);
+    yield* this.#growReserve(bytes);
     const { index } = this.#ledger.position;
     // Include the overhead of the messages' entry and of the empty entry below.
-    yield* this.#pad(this.#reservedBytes + bytes + 2 * ENTRY_BYTES);
+    yield* this.#pad(this.#reservedBytes + bytes + 2 * ENTRY_OVERHEAD_BYTES);
     const probes = [...this.#reserve!.keys()].filter((other) => other > index);
     // A server that is over its limit refuses this entry.
     yield* this.#append(this.#emptyEntry());
@@ -293,9 +302,9 @@ export class StoreSpace {
   }
 
   /** Deletes the reserve, and returns whether there was one. */
-  *#release({ message }: FullFailure): Task<boolean> {
-    this.#lastFull.at = this.#context.now();
-    this.#lastFull.reason = message;
+  *#releaseReserve({ message }: FullFailure): Task<boolean> {
+    this.#lastFullFailure.at = this.#context.now();
+    this.#lastFullFailure.reason = message;
     this.#isFull = true;
     const indexes = this.#reserve === null ? this.#ledger.reserve : [...this.#reserve.keys()];
     this.#reserve = new Map();
@@ -313,25 +322,30 @@ export class StoreSpace {
     REPLICATION_COVERAGE_POINTS.compacted.hit();
     const ledger = this.#ledger;
     const { index, lastSeq, prunedUpTo } = ledger.position;
-    const needed = yield* this.#stream.find((position) => position.lastSeq > prunedUpTo, index);
-    const unneeded: number[] = [];
+    const firstNeededIndex = yield* this.#stream.find(
+      (position) => position.lastSeq > prunedUpTo,
+      index,
+    );
+    const unneededIndexes: number[] = [];
     let from = yield* this.#stream.find((position) => position.lastSeq >= lastSeq, index);
-    while (from <= index && unneeded.length < DELETIONS_MAX) {
+    while (from <= index && unneededIndexes.length < MAX_DELETIONS_PER_COMPACTION) {
       const entries = yield* this.#stream.readBatch(from, index);
       for (const { index, term, leader, messages, padding } of entries) {
         // Keep a term's first entry, from which followers learn the leader.
-        const isOwnFirst = leader !== null && term === ledger.term;
-        if (messages.length === 0 && padding === undefined && !isOwnFirst) unneeded.push(index);
+        const startsCurrentTerm = leader !== null && term === ledger.term;
+        if (messages.length === 0 && padding === undefined && !startsCurrentTerm) {
+          unneededIndexes.push(index);
+        }
       }
       from = (entries.at(-1)?.index ?? index) + 1;
     }
     const sources = ledger.recent.filter((other) =>
-      other.index < needed || other.messages.length === 0
+      other.index < firstNeededIndex || other.messages.length === 0
     );
     yield* this.appendSnapshot(sources, this.#context.limits.reserveBytes / 4);
-    yield* call("purge", { before: needed });
-    yield* this.#stream.delete(unneeded);
-    this.check(needed);
+    yield* call("purge", { before: firstNeededIndex });
+    yield* this.#stream.delete(unneededIndexes);
+    this.check(firstNeededIndex);
     this.#isCheckDue = false;
     this.#compactedUpTo = prunedUpTo;
     this.#writtenBytes = 0;

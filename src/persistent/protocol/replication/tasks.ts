@@ -31,9 +31,9 @@ export interface Calls {
   /** Deletes one entry, if it exists. */
   delete: { readonly args: { readonly index: number }; readonly outcome: null };
   /** Reads a checkpoint. Returns null if it is missing or damaged. */
-  getCheckpoint: { readonly args: Keyed; readonly outcome: StoredCheckpoint | null };
+  getCheckpoint: { readonly args: CheckpointKeyArgs; readonly outcome: StoredCheckpoint | null };
   /** Replaces the checkpoint if it has this revision (0 if absent). Returns false on a conflict. */
-  putCheckpoint: { readonly args: Keyed & StoredCheckpoint; readonly outcome: boolean };
+  putCheckpoint: { readonly args: CheckpointKeyArgs & StoredCheckpoint; readonly outcome: boolean };
   /** Creates the stream and the bucket, unless they exist. */
   create: { readonly args: unknown; readonly outcome: null };
   /** Pings another coordinator. Returns null if it isn't connected to the servers. */
@@ -60,7 +60,7 @@ export type Unreadable = "damaged" | "foreign";
  */
 export type CheckpointKey = "checkpoint" | "latest";
 
-interface Keyed {
+interface CheckpointKeyArgs {
   /** Defaults to `checkpoint`. */
   readonly key?: CheckpointKey;
 }
@@ -122,19 +122,19 @@ export function* catchFailure(task: Task<unknown>): Task<StreamFailure | null> {
 }
 
 /** A task that waits for outcomes. */
-interface Waiting {
+interface SuspendedTask {
   readonly task: Task<void>;
   readonly outcomes: unknown[];
   missing: number;
 }
 
 export class TaskRunner {
-  readonly #send: (number: number, call: Call) => void;
-  readonly #waiting = new Map<number, readonly [Waiting, slot: number]>();
-  #calls = 0;
+  readonly #send: (callId: number, call: Call) => void;
+  readonly #pendingCalls = new Map<number, readonly [SuspendedTask, slot: number]>();
+  #callCount = 0;
 
   /** @param send Starts a call. The host later calls `answered` exactly once. */
-  constructor(send: (number: number, call: Call) => void) {
+  constructor(send: (callId: number, call: Call) => void) {
     this.#send = send;
   }
 
@@ -142,19 +142,19 @@ export class TaskRunner {
   run(task: Task<void>, outcomes: readonly unknown[] = []): void {
     const { done, value: calls } = task.next(outcomes);
     if (done) return;
-    assert(calls.length > 0, "a task waits for something");
-    const waiting = { task, outcomes: new Array(calls.length), missing: calls.length };
+    assert(calls.length > 0, "a suspended task has made a call");
+    const suspended = { task, outcomes: new Array(calls.length), missing: calls.length };
     for (const [slot, call] of calls.entries()) {
-      this.#waiting.set(++this.#calls, [waiting, slot]);
-      this.#send(this.#calls, call);
+      this.#pendingCalls.set(++this.#callCount, [suspended, slot]);
+      this.#send(this.#callCount, call);
     }
   }
 
   /** Records the outcome of a call, and resumes its task once all outcomes are in. */
-  answered(number: number, outcome: unknown): void {
-    const [waiting, slot] = this.#waiting.get(number)!;
-    this.#waiting.delete(number);
-    waiting.outcomes[slot] = outcome;
-    if (--waiting.missing === 0) this.run(waiting.task, waiting.outcomes);
+  answered(callId: number, outcome: unknown): void {
+    const [suspended, slot] = this.#pendingCalls.get(callId)!;
+    this.#pendingCalls.delete(callId);
+    suspended.outcomes[slot] = outcome;
+    if (--suspended.missing === 0) this.run(suspended.task, suspended.outcomes);
   }
 }

@@ -41,7 +41,7 @@ interface Input {
 /** The host calls `endTurn` after any input, and when the deadline is reached. */
 export class Term implements CoordinatorCore {
   readonly #context: TermContext;
-  readonly #core: Coordinator;
+  readonly #coordinator: Coordinator;
   readonly #maintenance: StoreMaintenance;
   #inputs: Input[] = [];
   /** The space needed for all queued messages, and for the smallest one. */
@@ -50,7 +50,7 @@ export class Term implements CoordinatorCore {
   /** Callbacks that wait for proof that this coordinator is still the leader. */
   #confirmations: (() => void)[] = [];
   /** Whether the next turn must write an entry, even an empty one. */
-  #isForced = false;
+  #isWriteForced = false;
   #isInTurn = false;
   /**
    * The group time at the start of the latest turn. All of the turn's input is handled at that
@@ -58,12 +58,14 @@ export class Term implements CoordinatorCore {
    */
   #turnTime: Millis = 0;
   #isLoading = false;
-  #isOver = false;
+  #hasEnded = false;
 
-  /** @param core Must use the context's log as its store, and the group time as its clock. */
-  constructor(context: TermContext, core: Coordinator, maintenance: StoreMaintenance) {
+  /**
+   * @param coordinator Must use the context's log as its store, and the group time as its clock.
+   */
+  constructor(context: TermContext, coordinator: Coordinator, maintenance: StoreMaintenance) {
     this.#context = context;
-    this.#core = core;
+    this.#coordinator = coordinator;
     this.#maintenance = maintenance;
     context.run(this.#runMaintenance());
   }
@@ -78,14 +80,14 @@ export class Term implements CoordinatorCore {
    * servers; their reply updates it.
    */
   get deadline(): Millis {
-    if (this.#isInTurn || this.#isOver) return Infinity;
+    if (this.#isInTurn || this.#hasEnded) return Infinity;
     const now = this.#context.now();
-    if (this.#inputs.length > 0 || this.#isForced || this.#context.log.isDue) return now;
-    return now + this.#core.deadline - this.#context.time();
+    if (this.#inputs.length > 0 || this.#isWriteForced || this.#context.log.isDue) return now;
+    return now + this.#coordinator.deadline - this.#context.time();
   }
 
   get delivered(): number {
-    return this.#core.delivered;
+    return this.#coordinator.delivered;
   }
 
   /**
@@ -94,11 +96,11 @@ export class Term implements CoordinatorCore {
    */
   members(now: Millis): MemberView[] {
     const time = this.#context.time(now);
-    return this.#core.members(this.#isInTurn ? this.#turnTime : time);
+    return this.#coordinator.members(this.#isInTurn ? this.#turnTime : time);
   }
 
   expectsConnection(id: MemberId, session: string): boolean {
-    return this.#core.expectsConnection(id, session);
+    return this.#coordinator.expectsConnection(id, session);
   }
 
   // --- input
@@ -108,8 +110,8 @@ export class Term implements CoordinatorCore {
    */
   request(connection: number, request: Request): void {
     const handle = (time: Millis) => {
-      this.#isForced = true;
-      this.#core.request(connection, request, time);
+      this.#isWriteForced = true;
+      this.#coordinator.request(connection, request, time);
     };
     if (request.type === "msend") {
       const bytes = spaceFor(request.payload.length);
@@ -117,18 +119,24 @@ export class Term implements CoordinatorCore {
       this.#minBytes = Math.min(this.#minBytes, bytes);
     }
     if (!startsSession(request)) return void this.#inputs.push({ handle });
-    this.#inputs.push({ prepare: (time) => this.#prepareStart(request.position, time), handle });
+    this.#inputs.push({
+      prepare: (time) => this.#prepareSessionStart(request.position, time),
+      handle,
+    });
   }
 
-  /** The store's copy of the log's last message is only needed for a log without epochs. */
-  *#prepareStart(position: LogPosition | undefined, time: Millis): Task<void> {
+  /**
+   * Prefetches for a request that starts a session. The store's copy of the log's last message is
+   * only needed for a log without epochs.
+   */
+  *#prepareSessionStart(position: LogPosition | undefined, time: Millis): Task<void> {
     const { log } = this.#context;
     if (
       position?.store === log.store && position.epochs.length === 0 && position.at !== undefined
     ) {
       yield* log.load(position.logged - 1);
     }
-    yield* this.#lookUpTd(time);
+    yield* this.#lookUpTdCutoff(time);
   }
 
   /**
@@ -137,9 +145,9 @@ export class Term implements CoordinatorCore {
    */
   confirm(onConfirmed: () => void): void {
     this.#inputs.push({
-      prepare: this.#lookUpTd,
+      prepare: this.#lookUpTdCutoff,
       handle: () => {
-        this.#isForced = true;
+        this.#isWriteForced = true;
         this.#confirmations.push(onConfirmed);
       },
     });
@@ -149,31 +157,33 @@ export class Term implements CoordinatorCore {
     link: number,
     id: MemberId,
     session: string,
-    logged: number,
+    loggedUpTo: number,
     _now: Millis,
     at?: Millis,
-    diverged?: LogPosition,
+    divergedEnd?: LogPosition,
   ): void {
     const handle = (time: Millis) =>
-      this.#core.linkOpened(link, id, session, logged, time, at, diverged);
+      this.#coordinator.linkOpened(link, id, session, loggedUpTo, time, at, divergedEnd);
     // The coordinator compares the time of the participant's last message with its own.
-    const prepare = () => this.#context.log.load(logged - 1);
+    const prepare = () => this.#context.log.load(loggedUpTo - 1);
     this.#inputs.push(at === undefined ? { handle } : { prepare, handle });
   }
 
-  linkFailed(id: MemberId, session: string, _now: Millis, isGone?: boolean): void {
-    this.#inputs.push({ handle: (time) => this.#core.linkFailed(id, session, time, isGone) });
+  linkFailed(id: MemberId, session: string, _now: Millis, hasExited?: boolean): void {
+    this.#inputs.push({
+      handle: (time) => this.#coordinator.linkFailed(id, session, time, hasExited),
+    });
   }
 
   acknowledged(link: number, seq: number): void {
-    this.#inputs.push({ handle: (time) => this.#core.acknowledged(link, seq, time) });
+    this.#inputs.push({ handle: (time) => this.#coordinator.acknowledged(link, seq, time) });
   }
 
   linkClosed(link: number): void {
-    this.#inputs.push({ handle: (time) => this.#core.linkClosed(link, time) });
+    this.#inputs.push({ handle: (time) => this.#coordinator.linkClosed(link, time) });
   }
 
-  readonly #lookUpTd = (time: Millis): Task<void> => {
+  readonly #lookUpTdCutoff = (time: Millis): Task<void> => {
     return this.#context.log.lookUp(Math.floor(time) - Math.floor(this.#context.tdMs));
   };
 
@@ -186,30 +196,30 @@ export class Term implements CoordinatorCore {
   /** Starts a turn, unless one is in progress. */
   endTurn(now: Millis): void {
     this.#context.time(now);
-    if (this.#isInTurn || this.#isOver) return;
+    if (this.#isInTurn || this.#hasEnded) return;
     this.#isInTurn = true;
-    this.#context.run(this.#turnOrEnd());
+    this.#context.run(this.#runTurnOrEndTerm());
   }
 
-  *#turnOrEnd(): Task<void> {
-    const failure = yield* catchFailure(this.#turn());
+  *#runTurnOrEndTerm(): Task<void> {
+    const failure = yield* catchFailure(this.#runTurn());
     this.#isInTurn = false;
     if (failure instanceof Superseded) REPLICATION_COVERAGE_POINTS.leaderReplaced.hit();
     else if (failure !== null) {
       REPLICATION_COVERAGE_POINTS.leaderSteppedDown.hit();
       this.#context.reportFailure(failure.message);
     }
-    this.#isOver ||= failure !== null;
+    this.#hasEnded ||= failure !== null;
     // Followers relay requests to the address in the term's first entry, so a new address needs a
     // new term.
-    this.#isOver ||= this.#context.hasMoved();
-    if (this.#isOver) this.#context.end();
+    this.#hasEnded ||= this.#context.hasMoved();
+    if (this.#hasEnded) this.#context.end();
   }
 
-  *#turn(): Task<void> {
+  *#runTurn(): Task<void> {
     const { log, ledger, space } = this.#context;
-    // Input that arrives from now on goes to the next turn, or this one might never end. Queued
-    // heartbeats aren't mistaken for silence, since they arrived after this time.
+    // Input that arrives from now on goes to the next turn; otherwise this turn might never end.
+    // Queued heartbeats aren't mistaken for silence, since they arrived after this time.
     const time = this.#turnTime = this.#context.time();
     const inputs = this.#inputs;
     this.#inputs = [];
@@ -222,15 +232,15 @@ export class Term implements CoordinatorCore {
       if (prepare !== undefined) yield* prepare(time);
       handle(time);
     }
-    this.#core.tick(time);
+    this.#coordinator.tick(time);
     const deletions = log.recordMissing();
-    const isForced = this.#isForced;
-    this.#isForced = false;
-    yield* log.write(Math.floor(this.#context.time()), isForced);
+    const isWriteForced = this.#isWriteForced;
+    this.#isWriteForced = false;
+    yield* log.write(Math.floor(this.#context.time()), isWriteForced);
     if (ledger.position.index > index) this.#context.reportFailure(space.fullReason);
     for (const deletion of deletions) this.#context.warn(describeDeletion(deletion));
     yield* this.#maintenance.saveRoster();
-    this.#core.endTurn(this.#context.time());
+    this.#coordinator.endTurn(this.#context.time());
     for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
     if (log.cacheMisses.size > 0 && !this.#isLoading) this.#context.run(this.#load());
   }
@@ -243,22 +253,22 @@ export class Term implements CoordinatorCore {
     this.#isLoading = true;
     const [after] = log.cacheMisses;
     const failure = yield* catchFailure(log.load(after!));
-    if (failure !== null && !this.#isOver) {
+    if (failure !== null && !this.#hasEnded) {
       this.#context.reportFailure(failure.message);
       yield* call("pause", { ms: limits.silenceMs });
     }
     log.cacheMisses.delete(after!);
     this.#isLoading = false;
-    this.#inputs.push({ handle: () => this.#core.messagesLoaded() });
+    this.#inputs.push({ handle: () => this.#coordinator.messagesLoaded() });
   }
 
   *#runMaintenance(): Task<void> {
     for (;;) {
       yield* call("pause", { ms: this.#context.limits.upkeepMs });
-      if (this.#isOver) return;
+      if (this.#hasEnded) return;
       // After a current or earlier failure, force a write in the next turn to probe the servers.
       const failure = yield* catchFailure(this.#maintainStream());
-      if (failure !== null || this.#context.isStoreFailing()) this.#isForced = true;
+      if (failure !== null || this.#context.isStoreFailing()) this.#isWriteForced = true;
     }
   }
 
@@ -266,12 +276,12 @@ export class Term implements CoordinatorCore {
     const { ledger, log } = this.#context;
     // An idle leader wouldn't otherwise notice that it has been deposed or that the stream was
     // purged.
-    if (!(yield* this.#maintenance.run())) this.#isForced = true;
-    else if (log.kept > 1) yield* this.#lookUpTd(ledger.position.lastAt); // Pruning needs this lookup.
+    if (!(yield* this.#maintenance.run())) this.#isWriteForced = true;
+    else if (log.kept > 1) yield* this.#lookUpTdCutoff(ledger.position.lastAt); // Pruning needs this lookup.
   }
 }
 
 function describeDeletion({ first, last }: Deletion): string {
-  const what = `${describeRange(first, last)} ${first === last ? "is" : "are"}`;
-  return `${what} missing from the stream: members that still need any are told, and go on`;
+  const subject = `${describeRange(first, last)} ${first === last ? "is" : "are"}`;
+  return `${subject} missing from the stream: members that still need any are notified and skip them`;
 }

@@ -35,13 +35,13 @@ export function persistentLanes(
 ): LaneItems {
   const { members, faults, durationMs, periods, messages, healedAt } = report;
   const violations = persistentViolations(report);
-  const related = new Set(
+  const relatedSeqs = new Set(
     violations.filter(({ message }) => message === selected).map(({ property }) =>
       report.otherSeqs[property]
     ),
   );
   const isHighlighted = (message: number) =>
-    selected === null || selected === message || related.has(messages[message]!.seq);
+    selected === null || selected === message || relatedSeqs.has(messages[message]!.seq);
   return {
     lanes: [COORDINATOR, ...members],
     bars: [
@@ -104,7 +104,7 @@ function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBa
     return [bar({ kind: state, lane, from, to, ...extent, fill: color, opacity: 0.42, tip })];
   }
   const until = missesUntil ?? from;
-  const missed = bar({
+  const missedBar = bar({
     kind: "missed",
     lane,
     from,
@@ -112,11 +112,10 @@ function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBa
     top: 0.475,
     bottom: 0.525,
     fill: "var(--muted)",
-    tip: `${tip}\nnever gets what is sent ${
-      until < to ? `before ${formatAt(until)}` : "meanwhile"
-    }`,
+    tip: `${tip}\nnever gets the messages sent ` +
+      `${until < to ? `before ${formatAt(until)}` : "meanwhile"}`,
   });
-  const kept = bar({
+  const retainedBar = bar({
     kind: "kept",
     lane,
     from: until,
@@ -125,9 +124,10 @@ function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBa
     bottom: 0.58,
     fill: "var(--bg)",
     stroke: "var(--fg)",
-    tip: `${tip}\ngets what is sent ${until > from ? `from ${formatAt(until)} on` : "meanwhile"}`,
+    tip: `${tip}\ngets the messages sent ` +
+      `${until > from ? `from ${formatAt(until)} on` : "meanwhile"}`,
   });
-  return [...(from < until ? [missed] : []), ...(until < to ? [kept] : [])];
+  return [...(from < until ? [missedBar] : []), ...(until < to ? [retainedBar] : [])];
 }
 
 /** Marks when the message was stored and when each member delivered it. */

@@ -10,16 +10,16 @@ import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persis
 import { COORDINATOR, persistentViolations } from "./persistent_lanes.ts";
 
 /** The maximum number of message characters to show. */
-const TEXT_MAX = 40;
+const MAX_TEXT_LENGTH = 40;
 
 /** The step text for each way in which a membership can end. */
-const ENDINGS = {
+const MEMBERSHIP_END_TEXTS = {
   request: "deregistered",
   restore: "is not a member in the restored store",
   removal: "was removed again after the restore",
 } as const;
 
-const laneOf = (member: number | null) => member === null ? 0 : member + 1;
+const laneIndex = (member: number | null) => member === null ? 0 : member + 1;
 
 /**
  * Returns the steps in time order.
@@ -28,24 +28,24 @@ const laneOf = (member: number | null) => member === null ? 0 : member + 1;
  */
 export function persistentSteps(report: PersistentReport, selected: number | null): Step[] {
   const { members, messages, acknowledged, periods, durationMs } = report;
-  const shown = selected === null ? messages : messages.slice(selected, selected + 1);
-  const own = [
-    ...[...Map.groupBy(periods, ({ member }) => member)].flatMap(([member, own]) =>
-      membershipSteps(own, members[member]!, durationMs)
+  const visibleMessages = selected === null ? messages : messages.slice(selected, selected + 1);
+  const protocolSteps = [
+    ...[...Map.groupBy(periods, ({ member }) => member)].flatMap(([member, memberPeriods]) =>
+      membershipSteps(memberPeriods, members[member]!, durationMs)
     ),
-    ...shown.flatMap((message) => messageSteps(message, members)),
+    ...visibleMessages.flatMap((message) => messageSteps(message, members)),
     ...acknowledged.filter((ack) =>
-      selected === null || findAcknowledged(ack, messages) === shown[0]
+      selected === null || findAcknowledged(ack, messages) === visibleMessages[0]
     )
       .map(([at, member, seq]): Step => ({
         at,
-        processes: [laneOf(member), 0],
+        processes: [laneIndex(member), 0],
         kind: "routine",
         text: `${members[member]} received the acknowledgement that its message ${seq} is stored`,
       })),
   ];
   const names = [`the ${COORDINATOR}`, ...members];
-  return simulationSteps(report, own, persistentViolations(report), names, laneOf);
+  return simulationSteps(report, protocolSteps, persistentViolations(report), names, laneIndex);
 }
 
 /** Finds the acknowledged message. After a restore, several messages can have the same number. */
@@ -53,8 +53,8 @@ function findAcknowledged(
   [at, member, seq]: PersistentReport["acknowledged"][number],
   messages: readonly MulticastMessage[],
 ): MulticastMessage | undefined {
-  return messages.findLast((each) =>
-    each.seq === seq && each.sender === member && each.storedAt <= at
+  return messages.findLast((message) =>
+    message.seq === seq && message.sender === member && message.storedAt <= at
   );
 }
 
@@ -66,13 +66,15 @@ function messageSteps(
   return [
     {
       at: storedAt,
-      processes: [0, laneOf(sender)],
+      processes: [0, laneIndex(sender)],
       kind: "normal",
-      text: `the ${COORDINATOR} stored ${name}${text === "" ? "" : `: ${text.slice(0, TEXT_MAX)}`}`,
+      text: `the ${COORDINATOR} stored ${name}${
+        text === "" ? "" : `: ${text.slice(0, MAX_TEXT_LENGTH)}`
+      }`,
     },
     ...deliveries.map(([member, at]): Step => ({
       at,
-      processes: [laneOf(member), laneOf(sender)],
+      processes: [laneIndex(member), laneIndex(sender)],
       kind: "normal",
       text: `${members[member]} logged ${name}, ${formatSpan(at - storedAt)} later`,
     })),
@@ -87,7 +89,7 @@ function membershipSteps(
 ): Step[] {
   const step = ({ member }: MemberPeriod, at: number, action: string): Step => ({
     at,
-    processes: [laneOf(member), 0],
+    processes: [laneIndex(member), 0],
     kind: "normal",
     text: `${name} ${action}`,
   });
@@ -95,12 +97,12 @@ function membershipSteps(
     const { from, to, endedBy = "request" } = period;
     const start = step(period, from, describeStart(period, periods[i - 1]?.to === from));
     const hasLeft = to < durationMs && periods[i + 1]?.from !== to;
-    return hasLeft ? [start, step(period, to, ENDINGS[endedBy])] : [start];
+    return hasLeft ? [start, step(period, to, MEMBERSHIP_END_TEXTS[endedBy])] : [start];
   });
 }
 
-function describeStart({ state, begunBy }: MemberPeriod, isBack: boolean): string {
+function describeStart({ state, begunBy }: MemberPeriod, isReconnection: boolean): string {
   if (begunBy === "restore") return `is ${state} in the restored store`;
   if (begunBy === "readmission") return "was readmitted after the restore";
-  return state === "offline" ? "went offline" : isBack ? "came back online" : "registered";
+  return state === "offline" ? "went offline" : isReconnection ? "came back online" : "registered";
 }

@@ -84,10 +84,10 @@ function deliveryTable(message: MulticastMessage, report: PersistentReport): HTM
     ["participant", `when message ${seq} was stored`, "delivered at", "after", "timing"],
     members.flatMap((name, member) => {
       const state = stateAt(report, member, storedAt);
-      const times = byMember.get(member);
-      if (times === undefined) return [[name, state, "never", "–", "–"]];
-      // A violation can cause several deliveries to one member.
-      return times.map(([, at]) => {
+      const memberDeliveries = byMember.get(member);
+      if (memberDeliveries === undefined) return [[name, state, "never", "–", "–"]];
+      // A faulty run may deliver a message to one member several times.
+      return memberDeliveries.map(([, at]) => {
         const delayMs = at - storedAt;
         const timing = delayMs <= immediateMs ? "immediate" : "later";
         return [name, state, formatAt(at), formatSpan(delayMs), timing];
@@ -97,7 +97,9 @@ function deliveryTable(message: MulticastMessage, report: PersistentReport): HTM
 }
 
 function stateAt({ periods }: PersistentReport, member: number, at: number): string {
-  const period = periods.find((each) => each.member === member && each.from <= at && at < each.to);
+  const period = periods.find((period) =>
+    period.member === member && period.from <= at && at < period.to
+  );
   return period?.state ?? "not a member";
 }
 
@@ -198,9 +200,9 @@ function delayTable({ members, messages }: PersistentReport): HTMLElement {
     "Messages",
     ["message", "sender", "stored", ...members],
     messages.map(({ seq, sender, storedAt, deliveries }) => {
-      const at = new Map(deliveries);
+      const deliveredAt = new Map(deliveries);
       const delays = members.map((_, member) =>
-        at.has(member) ? formatSpan(at.get(member)! - storedAt) : "–"
+        deliveredAt.has(member) ? formatSpan(deliveredAt.get(member)! - storedAt) : "–"
       );
       return [String(seq), members[sender]!, formatAt(storedAt), ...delays];
     }),

@@ -16,10 +16,10 @@ import type { TermTracker, TrackedTerm } from "./term_tracker.ts";
 /**
  * A coordinator whose tick is this late may conclude that it was asleep. In heartbeat intervals.
  */
-const LATE_HEARTBEATS = 0.45;
+const LATE_TICK_HEARTBEATS = 0.45;
 
 /** An upper bound on the rounding error of clocks. */
-const ROUNDING_MS: Millis = 0.001;
+const ROUNDING_ERROR_MS: Millis = 0.001;
 
 export interface ObserverContext {
   readonly world: PersistentWorld;
@@ -38,8 +38,8 @@ export class ObservedCoordinator {
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
   /** The heartbeats that a successor wouldn't know about. */
   #unsavedHeartbeats: { isUnsaved: boolean }[] = [];
-  /** What the current request has added to the store; null if nothing. */
-  #added: { readonly message: Message | null; readonly key: string } | null = null;
+  /** The message and request key that the current request has added to the store, if any. */
+  #addedByRequest: { readonly message: Message | null; readonly key: string } | null = null;
   #request: Request | null = null;
   #isTicking = false;
   /** The group time of the latest input, and of the next periodic tick. */
@@ -56,10 +56,10 @@ export class ObservedCoordinator {
     this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
     this.#time = time;
     this.#tickAt = time + this.#heartbeatMs;
-    if (this.#isCurrent) world.observe({ event: "restart", at: this.#clamp(time) });
-    const closeLink: typeof outbox.closeLink = (link, why) => {
+    if (this.#isCurrentLeader) world.observe({ event: "restart", at: this.#clamp(time) });
+    const closeLink: typeof outbox.closeLink = (link, reason) => {
       this.#links.delete(link);
-      outbox.closeLink(link, why);
+      outbox.closeLink(link, reason);
     };
     const core = world.options.makers!.makeCoordinator(
       { ...options, log: this.#observeLog(options.log) },
@@ -79,23 +79,23 @@ export class ObservedCoordinator {
         this.#request = null;
         this.#onHandled(request, lastSeq, at);
       },
-      linkOpened: (link, id, session, logged, time, at, diverged) => {
+      linkOpened: (link, id, session, loggedUpTo, time, at, divergedEnd) => {
         this.#links.set(link, { id, session });
-        core.linkOpened(link, id, session, logged, this.#advanceTo(time), at, diverged);
+        core.linkOpened(link, id, session, loggedUpTo, this.#advanceTo(time), at, divergedEnd);
         this.#onHeartbeat(link, time); // Ignored if the link was closed immediately.
       },
       acknowledged: (link, seq, time) => {
         this.#onHeartbeat(link, this.#advanceTo(time));
         core.acknowledged(link, seq, time);
       },
-      linkFailed: (id, session, time, isGone) => {
-        core.linkFailed(id, session, this.#advanceTo(time), isGone);
+      linkFailed: (id, session, time, hasExited) => {
+        core.linkFailed(id, session, this.#advanceTo(time), hasExited);
         this.#onLinkLost(id, session);
       },
       linkClosed: (link, time) => {
         core.linkClosed(link, this.#advanceTo(time));
-        const served = this.#links.get(link);
-        if (served !== undefined) this.#onLinkLost(served.id, served.session);
+        const linkInfo = this.#links.get(link);
+        if (linkInfo !== undefined) this.#onLinkLost(linkInfo.id, linkInfo.session);
         this.#links.delete(link);
       },
       tick: (time) => {
@@ -116,15 +116,15 @@ export class ObservedCoordinator {
     return withOverrides(log, {
       append: (message, key) => {
         log.append(message, key);
-        this.#added = { message, key };
+        this.#addedByRequest = { message, key };
       },
       remember: (key, seq, at) => {
         log.remember(key, seq, at);
-        this.#added = { message: null, key };
+        this.#addedByRequest = { message: null, key };
       },
       saveMember: (record) => {
         log.saveMember(record);
-        if (this.#isTicking && record.state === "offline") this.#onGivenUp(record.id);
+        if (this.#isTicking && record.state === "offline") this.#onMarkedOffline(record.id);
         this.#onSaved(record.id, record, log.lastSeq);
       },
       removeMember: (id) => {
@@ -139,23 +139,27 @@ export class ObservedCoordinator {
   }
 
   /** Whether no other coordinator has taken over. A deposed leader's observations don't count. */
-  get #isCurrent(): boolean {
+  get #isCurrentLeader(): boolean {
     return this.#context.termTracker.current === this.#context.term;
   }
 
   /** Clamps `time` to the readings that the term's clock can have had between `since` and now. */
   #clamp(time: Millis, since: Millis = 0): Millis {
     const { world, term: { aheadMs } } = this.#context;
-    const earliest = since + aheadMs - ROUNDING_MS;
-    return Math.floor(Math.min(Math.max(time, earliest), world.time.nowMs + aheadMs + ROUNDING_MS));
+    const earliest = since + aheadMs - ROUNDING_ERROR_MS;
+    return Math.floor(
+      Math.min(Math.max(time, earliest), world.time.nowMs + aheadMs + ROUNDING_ERROR_MS),
+    );
   }
 
   /**
-   * Advances to `time`. To members, a leader that was paused or waited for the servers was asleep.
+   * Advances to `time`. If the leader was paused or waited for the servers, the history records
+   * that as a sleep.
    */
   #advanceTo(time: Millis): Millis {
-    const isLate = time > this.#time && time > this.#tickAt + LATE_HEARTBEATS * this.#heartbeatMs;
-    if (isLate && this.#isCurrent) {
+    const isLate = time > this.#time &&
+      time > this.#tickAt + LATE_TICK_HEARTBEATS * this.#heartbeatMs;
+    if (isLate && this.#isCurrentLeader) {
       const sleptMs = Math.floor(time - this.#time);
       this.#context.world.observe({ event: "restart", at: this.#clamp(time), sleptMs });
     }
@@ -163,10 +167,10 @@ export class ObservedCoordinator {
   }
 
   #onHandled(request: Request, lastSeq: number, at: Millis): void {
-    if (this.#added === null) return;
+    if (this.#addedByRequest === null) return;
     const { world, termTracker, term } = this.#context;
-    const { message, key } = this.#added;
-    this.#added = null;
+    const { message, key } = this.#addedByRequest;
+    this.#addedByRequest = null;
     const event = grantedEvent(world, request, { message, lastSeq, at });
     if (event === null) return;
     termTracker.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
@@ -189,25 +193,25 @@ export class ObservedCoordinator {
     termTracker.grant(term, event, ({ store }) => store === name);
   }
 
-  #onGivenUp(id: MemberId): void {
+  #onMarkedOffline(id: MemberId): void {
     const { world, termTracker, term } = this.#context;
     termTracker.grant(
       term,
-      { event: "givenUp", member: world.numberOf(id), at: this.#clamp(this.#time) },
+      { event: "markedOffline", member: world.numberOf(id), at: this.#clamp(this.#time) },
       ({ members }) => members.some((record) => record.id === id && record.state === "offline"),
     );
   }
 
   #onHeartbeat(link: number, time: Millis): void {
-    const served = this.#links.get(link);
-    if (served === undefined || !this.#isCurrent) return;
+    const linkInfo = this.#links.get(link);
+    if (linkInfo === undefined || !this.#isCurrentLeader) return;
     const { world } = this.#context;
-    const member = world.numberOf(served.id);
+    const member = world.numberOf(linkInfo.id);
     const at = this.#clamp(time);
     const heartbeat = {
       event: "alive" as const,
       member,
-      session: served.session,
+      session: linkInfo.session,
       at,
       isUnsaved: true,
     };
@@ -217,6 +221,8 @@ export class ObservedCoordinator {
 
   #onLinkLost(id: MemberId, session: string): void {
     const { world } = this.#context;
-    if (this.#isCurrent) world.observe({ event: "lost", member: world.numberOf(id), session });
+    if (this.#isCurrentLeader) {
+      world.observe({ event: "lost", member: world.numberOf(id), session });
+    }
   }
 }

@@ -17,10 +17,10 @@ import { StreamOperator } from "./stream_operator.ts";
 import { TermTracker } from "./term_tracker.ts";
 
 /** The initial clock reading, large enough that no clock step makes it negative. */
-const EPOCH_MS: Millis = 1e10;
+const INITIAL_CLOCK_MS: Millis = 1e10;
 
 /** The share of faults that target the leader. */
-const LEADER_SHARE = 0.6;
+const LEADER_FAULT_SHARE = 0.6;
 
 export class ReplicatedCoordinators implements CoordinatorGroup {
   readonly #world: PersistentWorld;
@@ -28,11 +28,11 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   readonly #cluster: Cluster;
   readonly #termTracker: TermTracker;
   /** For each machine: its clock offset, and its process unless that is down. */
-  readonly #aheadMs: Millis[];
+  readonly #clockOffsetsMs: Millis[];
   readonly #processes: (SimulatedReplica | undefined)[] = [];
   /** For each machine: the number of address changes. */
-  readonly #moves: number[] = [];
-  #starts = 0;
+  readonly #addressChangeCounts: number[] = [];
+  #startCount = 0;
 
   /**
    * @param faultRandom Draws the faults.
@@ -45,8 +45,8 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     this.#termTracker = new TermTracker(world);
     const servers = new SimulatedServers(world, machineRandom, this.#termTracker);
     this.#cluster = { world, random: machineRandom, servers, clients: new Map() };
-    const drawOffset = () => EPOCH_MS + machineRandom.between(0, clockSkewMaxMs);
-    this.#aheadMs = Array.from({ length: coordinators }, drawOffset);
+    const drawOffset = () => INITIAL_CLOCK_MS + machineRandom.between(0, clockSkewMaxMs);
+    this.#clockOffsetsMs = Array.from({ length: coordinators }, drawOffset);
     // Disable the latency bounds: they assume a file, and don't account for servers and elections.
     world.waitTracker.faultStarted(null);
   }
@@ -61,8 +61,8 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
 
   get unsettled(): string | null {
     const leader = this.#leader;
-    if (leader === undefined) return "no coordinator leads";
-    if (leader.term!.isInTurn) return "the leader waits for the servers";
+    if (leader === undefined) return "no coordinator is the leader";
+    if (leader.term!.isInTurn) return "the leader is waiting for the servers";
     for (const [i, process] of this.#processes.entries()) {
       const name = `coordinator ${i + 1}`;
       if (process === undefined) return `${name} is down`;
@@ -73,7 +73,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
       if (this.#processAt(process.leader.address) !== leader) {
         return `${name} relays to ${
           formatAddress(process.leader.address)
-        }, which the leader has left`;
+        }, the leader's old address`;
       }
     }
     const failing = this.#processes.find((process) => process!.storeError !== null);
@@ -94,7 +94,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   start(): void {
-    for (const coordinator of this.#aheadMs.keys()) this.#start(coordinator);
+    for (const coordinator of this.#clockOffsetsMs.keys()) this.#start(coordinator);
     const world = this.#world;
     const { faults, adminRequests = 0 } = world.options;
     world.schedule(adminRequests, () => this.#sendOperatorRequest());
@@ -146,12 +146,12 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   #start(coordinator: number): void {
-    const name = `c${coordinator + 1}.${++this.#starts}`;
+    const name = `c${coordinator + 1}.${++this.#startCount}`;
     const process = new SimulatedReplica(this.#cluster, this.#termTracker, {
       coordinator,
       name,
-      aheadMs: this.#aheadMs[coordinator]!,
-      address: () => this.#addressOf(coordinator),
+      aheadMs: this.#clockOffsetsMs[coordinator]!,
+      address: () => this.#coordinatorAddress(coordinator),
       processAt: (address) => this.#processAt(address),
       onCrash: (isClean) => this.#onCrash(coordinator, name, isClean),
     });
@@ -159,15 +159,15 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     this.#cluster.clients.set(name, process.connection);
   }
 
-  #addressOf(coordinator: number): Address {
-    const moves = this.#moves[coordinator];
-    const host = moves === undefined ? "coordinators" : `coordinators.${moves}`;
+  #coordinatorAddress(coordinator: number): Address {
+    const addressChanges = this.#addressChangeCounts[coordinator];
+    const host = addressChanges === undefined ? "coordinators" : `coordinators.${addressChanges}`;
     return { host, port: coordinator + 1 };
   }
 
   #processAt({ host, port }: Address): SimulatedReplica | undefined {
     const coordinator = port - 1;
-    const isReachable = host === this.#addressOf(coordinator).host &&
+    const isReachable = host === this.#coordinatorAddress(coordinator).host &&
       this.#world.net.firewalls.isOpen(coordinator);
     return isReachable ? this.#processes[coordinator] : undefined;
   }
@@ -183,7 +183,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   moved(coordinator: number): void {
-    this.#moves[coordinator] = (this.#moves[coordinator] ?? 0) + 1;
+    this.#addressChangeCounts[coordinator] = (this.#addressChangeCounts[coordinator] ?? 0) + 1;
     this.#processes[coordinator]?.moved();
   }
 
@@ -215,7 +215,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
   }
 
   #pickProcess(): SimulatedReplica | undefined {
-    const leader = this.#random.chance(LEADER_SHARE) ? this.#leader : undefined;
+    const leader = this.#random.chance(LEADER_FAULT_SHARE) ? this.#leader : undefined;
     return leader ?? this.#processes[this.#random.below(this.#processes.length)];
   }
 
@@ -230,7 +230,7 @@ export class ReplicatedCoordinators implements CoordinatorGroup {
     this.#world.restartCoordinator((stepMs) => {
       if (isLeader) spans.end("crash", null);
       if (stepMs !== 0) counts.clockSteps++;
-      this.#aheadMs[coordinator]! += stepMs;
+      this.#clockOffsetsMs[coordinator]! += stepMs;
       this.#start(coordinator);
     });
   }

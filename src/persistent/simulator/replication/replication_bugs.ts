@@ -37,7 +37,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader replies to requests as soon as it has sent their entry to the servers, so " +
       "messages are lost that their senders believe are safe",
     caughtBy: "durable",
-    ...onServers({ interceptCalls: withoutWaiting }),
+    ...onServers({ interceptCalls: acknowledgeEarly }),
   },
   {
     // correct: even a reply that changes nothing waits for an entry, which proves leadership
@@ -67,10 +67,10 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "an entry that a lagging server doesn't have yet is treated as deleted, so a member that " +
       "reconnects after td isn't sent all messages of the last td",
     caughtBy: "promised",
-    ...onServers({ replicaParts: { makeStream: (world) => new StaleReadStream(world) } }),
+    ...onServers({ replicaParts: { makeStream: (context) => new StaleReadStream(context) } }),
   },
   {
-    // correct: a new leader continues the time that it heard from its predecessor
+    // correct: a new leader continues from its predecessor's group time
     // bug:     it uses its machine's clock
     name: "own-clock",
     explanation:
@@ -109,7 +109,9 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
     caughtBy: "loss",
-    ...onServers({ replicaParts: { makeMaintenance: (world) => new LateUpkeep(world) } }),
+    ...onServers({
+      replicaParts: { makeMaintenance: (context) => new NoRosterSaveMaintenance(context) },
+    }),
   },
   {
     // correct: record the messages that the stream has lost, and let members skip them
@@ -118,7 +120,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "the leader keeps asking for messages that were trimmed from the stream, so members get nothing more",
     caughtBy: "liveness",
-    ...onServers({ replicaParts: { makeStream: (world) => new NoSkipStream(world) } }),
+    ...onServers({ replicaParts: { makeStream: (context) => new NoSkipStream(context) } }),
   },
   {
     // correct: a bucket or coordinator that is ahead of the stream proves a restore; record it
@@ -151,7 +153,7 @@ function onServers(
 }
 
 /** Sends entries one at a time, but reports them to the leader as stored immediately. */
-function withoutWaiting(send: SendCall): SendCall {
+function acknowledgeEarly(send: SendCall): SendCall {
   const queue: ServerCall[] = [];
   let hasFailed = false;
   const sendNext = () =>
@@ -199,9 +201,9 @@ class StaleReadStream extends EntryStream {
 /** Treats a deleted message as a failure. */
 class NoSkipStream extends EntryStream {
   override *messagesAfter(after: number, end: StreamPosition): Task<ReadResult> {
-    const following = yield* super.messagesAfter(after, end);
-    if (following.missing !== null) throw new StreamFailure("a message has been deleted");
-    return following;
+    const result = yield* super.messagesAfter(after, end);
+    if (result.missing !== null) throw new StreamFailure("a message has been deleted");
+    return result;
   }
 
   // deno-lint-ignore require-yield
@@ -211,7 +213,7 @@ class NoSkipStream extends EntryStream {
 }
 
 /** Doesn't write to the bucket before acknowledging. */
-class LateUpkeep extends StoreMaintenance {
+class NoRosterSaveMaintenance extends StoreMaintenance {
   override *saveRoster(): Task<void> {
     // The bug: the roster isn't saved.
   }

@@ -86,7 +86,7 @@ const LIMIT_KNOBS = {
   marksKept: optional(
     "--marks",
     count(2, 1_000_000),
-    "Number of entries whose last message a coordinator keeps in its index (default: 16384)",
+    "Number of entry positions that a coordinator caches (default: 16384)",
   ),
 } satisfies KnobsFor<SimulatedLimits>;
 
@@ -202,7 +202,10 @@ export type ReplicationFaults = FaultValues<typeof REPLICATION_KNOBS>;
 
 export const NO_REPLICATION_FAULTS: ReplicationFaults = faultDefaults(REPLICATION_KNOBS);
 
-/** The number of replication faults that occurred in a run. */
+/**
+ * The number of replication faults that occurred in a run. The names are part of the `--json`
+ * output.
+ */
 export interface ReplicationFaultCounts {
   /** Terms after the first. */
   takeOvers: number;
@@ -218,7 +221,7 @@ export interface ReplicationFaultCounts {
   elections: number;
   /** Calls that got no answer, or an error. */
   failedCalls: number;
-  /** Appends that took effect after they had failed. */
+  /** Appends that took effect after the caller had seen them fail. */
   lateAppends: number;
   /** Appends that were refused because of another append, which was then not stored. */
   vainRefusals: number;

@@ -12,10 +12,13 @@ import { DELAY_TAIL_FACTOR, drawPersistentRun } from "../persistent_swarm.ts";
 import { REQUEST_LIFETIME_HEARTBEATS } from "../simulated_requests.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
 
-/** Distinct from the streams that the run itself uses, and from those of the ordinary swarm. */
+/**
+ * The PRNG streams for drawing options; distinct from those that the run itself and the ordinary
+ * swarm use.
+ */
 const STREAM = { kind: 7, run: 8, operator: 31 } as const;
 
-/** The share of a swarm's runs that have servers. */
+/** The share of swarm runs that have servers. */
 const REPLICATED_SHARE = 0.15;
 
 /** The share of those in which an operator may change the stream or the bucket. */
@@ -38,7 +41,7 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
   const faults = {
     ...run.faults,
     ...drawFaults(random, isLong),
-    ...drawOperator(new Random([seed, STREAM.operator])),
+    ...drawOperatorFaults(new Random([seed, STREAM.operator])),
     coordinatorCrashes: Math.min(run.faults.coordinatorCrashes, isLong ? 2 : Infinity),
     repeatRate: isLong && random.chance(0.7) ? 0 : run.faults.repeatRate,
     coordinatorSleeps: random.chance(0.6) ? 1 + random.below(isLong ? 1 : 3) : 0,
@@ -52,14 +55,14 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
     servers: random.chance(0.8) ? 3 : random.chance(0.5) ? 1 : 5,
     ...(random.chance(0.4) ? { adminRequests: 1 + random.below(200) } : {}),
     intervalMaxMs: isSpread ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
-    ...(isLong ? { heartbeatMs, rememberMs: latestRepeatMs(faults, heartbeatMs) } : {}),
+    ...(isLong ? { heartbeatMs, rememberMs: maxRetryAgeMs(faults, heartbeatMs) } : {}),
     ...drawLimits(random),
     faults,
     faultPeriodMs,
   };
 }
 
-function drawOperator(random: Random): Pick<ReplicationFaults, OperatorFault> {
+function drawOperatorFaults(random: Random): Pick<ReplicationFaults, OperatorFault> {
   const isActive = random.chance(OPERATOR_SHARE);
   const maybeUpTo = (max: number) => isActive && random.chance(0.5) ? 1 + random.below(max) : 0;
   return {
@@ -72,31 +75,31 @@ function drawOperator(random: Random): Pick<ReplicationFaults, OperatorFault> {
 }
 
 function drawFaults(random: Random, isLong: boolean): Omit<ReplicationFaults, OperatorFault> {
-  const isOn = (probability = 0.5) => random.chance(probability);
+  const chance = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const maybeUpTo = (max: number, probability?: number) =>
-    isOn(probability) ? 1 + random.below(max) : 0;
+    chance(probability) ? 1 + random.below(max) : 0;
   return {
-    serverDelayMs: between(0.05, isOn(0.3) ? 4 : 0.5),
-    clockSkewMaxMs: isOn(0.7) ? between(0, isOn(0.8) ? 10_000 : 3_600_000) : 0,
+    serverDelayMs: between(0.05, chance(0.3) ? 4 : 0.5),
+    clockSkewMaxMs: chance(0.7) ? between(0, chance(0.8) ? 10_000 : 3_600_000) : 0,
     isolations: maybeUpTo(3, isLong ? 0.8 : 0.5),
     serverCrashes: maybeUpTo(isLong ? 1 : 3),
     serverCuts: maybeUpTo(isLong ? 1 : 3),
     powerCuts: maybeUpTo(1, 0.15),
-    outageMaxMs: isLong && isOn(0.7) ? between(20_000, 40_000) : between(1, 5000),
+    outageMaxMs: isLong && chance(0.7) ? between(20_000, 40_000) : between(1, 5000),
     isSynced: true,
-    electionMaxMs: between(1, isOn(0.3) ? 9000 : 1000),
-    callLossRate: isOn() ? between(0, isOn(0.3) ? 0.1 : 0.01) : 0,
-    lagRate: isOn() ? between(0, 0.5) : 0,
-    lagMaxMs: between(1, isOn(0.4) ? 10_000 : 500),
+    electionMaxMs: between(1, chance(0.3) ? 9000 : 1000),
+    callLossRate: chance() ? between(0, chance(0.3) ? 0.1 : 0.01) : 0,
+    lagRate: chance() ? between(0, 0.5) : 0,
+    lagMaxMs: between(1, chance(0.4) ? 10_000 : 500),
   };
 }
 
 /**
- * Returns how long after its answer a retried request may still reach a leader. It may wait in each
- * coordinator on its way.
+ * Returns how long after its answer a retried request may still reach a leader. The request may
+ * wait in each coordinator on its way.
  */
-function latestRepeatMs(faults: PersistentFaults, heartbeatMs: number): number {
+function maxRetryAgeMs(faults: PersistentFaults, heartbeatMs: number): number {
   const { cutMaxMs, coordinatorSleeps, sleepMaxMs, delayMeanMs, repeatRate, isolations } = faults;
   const cutOffMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
   const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + heartbeatMs;

@@ -37,7 +37,7 @@ export interface ServerClient {
   pinged(): Pong;
 }
 
-/** Reconnects when its server crashes. */
+/** A connection that fails over to another server when its server crashes. */
 export class ServerConnection {
   /** No message gets through before this time. */
   cutUntil: Millis = 0;
@@ -47,14 +47,14 @@ export class ServerConnection {
   readonly #client: ServerClient;
   #server: Server;
   /** The server's crash count when the connection was opened. */
-  #crashes: number;
+  #serverCrashCount: number;
   #isReconnecting = false;
 
   constructor(cluster: Cluster, client: ServerClient) {
     this.#cluster = cluster;
     this.#client = client;
-    this.#server = this.#anyServer();
-    this.#crashes = this.#server.crashes;
+    this.#server = this.#pickServer();
+    this.#serverCrashCount = this.#server.crashes;
   }
 
   /** Sends a call. The process gets the result once it isn't paused. */
@@ -94,20 +94,20 @@ export class ServerConnection {
   /** Servers that are partitioned from each other can't reach each other's clients. */
   #ping(server: Server, name: string, answer: (pong: Pong | null) => void): void {
     const { world, servers, clients } = this.#cluster;
-    const other = clients.get(name);
+    const peer = clients.get(name);
     if (server.outage === "stopped") return;
-    if (other === undefined) return answer(null);
-    const isPartitioned = other.#server !== server &&
-      [other.#server.outage, server.outage].includes("cut");
-    if (isPartitioned || !other.#isUp || servers.drawLoss()) {
+    if (peer === undefined) return answer(null);
+    const isPartitioned = peer.#server !== server &&
+      [peer.#server.outage, server.outage].includes("cut");
+    if (isPartitioned || !peer.#isUp || servers.drawLoss()) {
       world.counts.missedPings++;
       return answer(null);
     }
-    if (other.#server.outage === "stopped") return;
-    other.#transmit(() =>
-      other.#client.whenRunning(() => {
-        const bytes = encodePlain(other.#client.pinged());
-        other.#transmit(() => answer(decodePong(bytes)));
+    if (peer.#server.outage === "stopped") return;
+    peer.#transmit(() =>
+      peer.#client.whenRunning(() => {
+        const bytes = encodePlain(peer.#client.pinged());
+        peer.#transmit(() => answer(decodePong(bytes)));
       })
     );
   }
@@ -117,7 +117,7 @@ export class ServerConnection {
     const { world: { time }, servers } = this.#cluster;
     if (!this.#isUp) return this.#reconnect();
     const server = this.#server;
-    const crashes = this.#crashes;
+    const crashes = this.#serverCrashCount;
     time.at(Math.max(time.nowMs, this.cutUntil) + servers.delayMs(), () => {
       if (server.crashes === crashes) onArrival(server);
     });
@@ -139,7 +139,7 @@ export class ServerConnection {
 
   get #isUp(): boolean {
     if (this.#cluster.world.time.nowMs < this.#rejectedUntil) return false;
-    return this.#server.crashes === this.#crashes && this.#server.outage !== "crashed";
+    return this.#server.crashes === this.#serverCrashCount && this.#server.outage !== "crashed";
   }
 
   #reconnect(): void {
@@ -149,13 +149,13 @@ export class ServerConnection {
     time.after(random.between(0, RECONNECT_MAX_MS), () =>
       this.#client.whenRunning(() => {
         this.#isReconnecting = false;
-        this.#server = this.#anyServer();
-        this.#crashes = this.#server.crashes;
+        this.#server = this.#pickServer();
+        this.#serverCrashCount = this.#server.crashes;
         this.check();
       }));
   }
 
-  #anyServer(): Server {
+  #pickServer(): Server {
     const { servers: { all }, random } = this.#cluster;
     return all[random.below(all.length)]!;
   }

@@ -30,7 +30,7 @@ import type { HeardTerm, TermTracker, TrackedTerm } from "./term_tracker.ts";
  * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less
  * than a participant waits before it tries the next coordinator.
  */
-const LEADERLESS_HEARTBEATS = 2 / 3;
+const LEADER_WAIT_HEARTBEATS = 2 / 3;
 
 /** Smaller than in a real store, so that a run uses it up and compacts. */
 const RESERVE_BYTES = 8192;
@@ -68,17 +68,20 @@ export class SimulatedReplica implements TermProcess {
   readonly #send: SendCall;
   readonly #replica: Replica;
   #clock = new GroupClock();
-  /** The term that the process last tried to start, and the term whose time it last heard. */
+  /**
+   * The term that the process last tried to start, and the term that it last synchronized its clock
+   * with.
+   */
   #proposedTerm: TrackedTerm | null = null;
-  #heard: HeardTerm | null = null;
+  #lastClockSync: HeardTerm | null = null;
   /** The state that the process last recovered from the store. */
-  #salvage: Salvage | null = null;
+  #recoveryPlan: Salvage | null = null;
   /** The requests that were relayed to the leader, and those that wait for a leader. */
-  readonly #relayed = new Set<Requester>();
-  readonly #waiting = new Set<Requester>();
+  readonly #relayedRequests = new Set<Requester>();
+  readonly #waitingRequests = new Set<Requester>();
   readonly #gate = new PauseGate();
   /** The number of steps before a planned crash. */
-  #stepsLeft = Infinity;
+  #stepsUntilCrash = Infinity;
 
   constructor(cluster: Cluster, termTracker: TermTracker, machine: ReplicaMachine) {
     const { options } = cluster.world;
@@ -106,12 +109,12 @@ export class SimulatedReplica implements TermProcess {
         replication: replicationLimits(options),
       },
       {
-        call: (number, call) => this.#call(number, call),
-        lead: (begin) => {
+        call: (callId, call) => this.#call(callId, call),
+        lead: (createTerm) => {
           this.#follow(null);
           this.term = new SimulatedTerm(cluster, this.#proposedTerm!, this);
-          this.#heard = { name: this.#proposedTerm!.name, roundTripMs: 0 };
-          this.term.begin(begin);
+          this.#lastClockSync = { name: this.#proposedTerm!.name, roundTripMs: 0 };
+          this.term.begin(createTerm);
           this.#serveWaiting();
         },
         follow: (leader) => this.#follow(leader),
@@ -119,16 +122,16 @@ export class SimulatedReplica implements TermProcess {
         warn: () => {}, // The checkers only look at what members receive.
       },
       this.now(),
-      this.#parts(),
+      this.#makeParts(),
     );
   }
 
-  #parts(): ReplicaParts {
+  #makeParts(): ReplicaParts {
     const { world } = this.#cluster;
     const parts = { ...REPLICA_PARTS, ...world.options.makers!.replicaParts };
     return {
       ...parts,
-      salvage: (...args) => this.#salvage = parts.salvage(...args),
+      salvage: (...args) => this.#recoveryPlan = parts.salvage(...args),
       makeClock: () => this.#clock = parts.makeClock(),
       makeCoordinator: (...args) => {
         const host = this.term!;
@@ -150,7 +153,7 @@ export class SimulatedReplica implements TermProcess {
   }
 
   step(): boolean {
-    if (this.#gate.isCrashed || this.#stepsLeft-- > 0) return !this.#gate.isCrashed;
+    if (this.#gate.isCrashed || this.#stepsUntilCrash-- > 0) return !this.#gate.isCrashed;
     this.#crash();
     return false;
   }
@@ -159,17 +162,18 @@ export class SimulatedReplica implements TermProcess {
    * Crashes the process after `steps` more steps, or after `CRASH_TIMEOUT_MS` if it takes fewer.
    */
   crashAfter(steps: number): void {
-    this.#stepsLeft = steps;
+    this.#stepsUntilCrash = steps;
     this.#cluster.world.time.after(steps === 0 ? 0 : CRASH_TIMEOUT_MS, () => {
-      if (!this.#gate.isCrashed && this.#stepsLeft !== Infinity) this.#crash();
+      if (!this.#gate.isCrashed && this.#stepsUntilCrash !== Infinity) this.#crash();
     });
   }
 
   /** Called when the machine gets a new address. */
   moved(): void {
-    const { moved = (replica, address) => replica.moved(address) } = this.#cluster.world.options
+    const { moved: onAddressChanged = (replica, address) => replica.moved(address) } = this.#cluster
+      .world.options
       .makers!;
-    this.whenRunning(() => moved(this.#replica, this.#machine.address()));
+    this.whenRunning(() => onAddressChanged(this.#replica, this.#machine.address()));
   }
 
   /** Pauses the process. Returns false if it is already paused. */
@@ -183,7 +187,7 @@ export class SimulatedReplica implements TermProcess {
 
   /** Resumes the process, and cancels a planned crash. */
   heal(): void {
-    this.#stepsLeft = Infinity;
+    this.#stepsUntilCrash = Infinity;
     this.wake();
   }
 
@@ -198,7 +202,9 @@ export class SimulatedReplica implements TermProcess {
       const isClean = random.chance(0.5);
       this.term?.end(isClean);
       if (isClean) {
-        for (const requester of [...this.#relayed, ...this.#waiting]) requester.answer(null);
+        for (const requester of [...this.#relayedRequests, ...this.#waitingRequests]) {
+          requester.answer(null);
+        }
       }
       this.#machine.onCrash(isClean);
     });
@@ -206,7 +212,7 @@ export class SimulatedReplica implements TermProcess {
 
   // --- calls
 
-  #call(number: number, call: Call): void {
+  #call(callId: number, call: Call): void {
     if (call.type !== "pause" && !this.step()) return;
     if (call.type === "append" && call.entry.leader !== null) {
       const time = this.#clock.read(this.now());
@@ -214,26 +220,26 @@ export class SimulatedReplica implements TermProcess {
         call.entry.term,
         this.coordinator,
         time,
-        this.#heard,
-        this.#salvage!,
+        this.#lastClockSync,
+        this.#recoveryPlan!,
       );
     }
-    const askedAt = this.now();
+    const sentAt = this.now();
     this.#send(call, (outcome) => {
       if (this.#gate.isCrashed) return;
       const { leader } = this;
-      this.#replica.answered(number, outcome, this.now());
-      if (call.type === "ping") this.#onPong(outcome, leader, this.now() - askedAt);
+      this.#replica.answered(callId, outcome, this.now());
+      if (call.type === "ping") this.#onPong(outcome, leader, this.now() - sentAt);
       this.term?.scheduleDeadline();
     });
   }
 
-  /** A pong counts as hearing a term only if the process follows that term, newly or as before. */
+  /** A pong counts as a clock synchronization only if the process follows the pong's term. */
   #onPong(outcome: unknown, leaderBefore: Leader | null, roundTripMs: Millis): void {
     const { term = null } = (outcome ?? {}) as Partial<Pong>;
     if (term === null || this.leader === null) return;
-    if (this.leader !== leaderBefore || term === this.#heard?.name) {
-      this.#heard = { name: term, roundTripMs };
+    if (this.leader !== leaderBefore || term === this.#lastClockSync?.name) {
+      this.#lastClockSync = { name: term, roundTripMs };
     }
   }
 
@@ -243,11 +249,11 @@ export class SimulatedReplica implements TermProcess {
   handleRequest(requester: Requester): void {
     if (this.term !== null) return this.term.handleRequest(requester);
     if (this.leader !== null) return this.#relay(requester, this.leader);
-    this.#waiting.add(requester);
+    this.#waitingRequests.add(requester);
     const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#cluster.world;
-    time.after(LEADERLESS_HEARTBEATS * heartbeatMs, () =>
+    time.after(LEADER_WAIT_HEARTBEATS * heartbeatMs, () =>
       this.whenRunning(() => {
-        if (this.#waiting.delete(requester)) requester.answer(null);
+        if (this.#waitingRequests.delete(requester)) requester.answer(null);
       }));
   }
 
@@ -258,11 +264,11 @@ export class SimulatedReplica implements TermProcess {
     const answer: Requester["answer"] = (answer) =>
       time.after(servers.delayMs(), () =>
         this.whenRunning(() => {
-          if (this.#relayed.delete(requester) && this.step()) requester.answer(answer);
+          if (this.#relayedRequests.delete(requester) && this.step()) requester.answer(answer);
         }));
-    this.#relayed.add(requester);
+    this.#relayedRequests.add(requester);
     time.after(servers.delayMs(), () => {
-      if (!this.#relayed.has(requester)) return; // The connection was closed while connecting.
+      if (!this.#relayedRequests.has(requester)) return; // The connection was closed while connecting.
       const leader = this.#machine.processAt(address);
       if (leader === undefined) return answer(null);
       leader.whenRunning(() =>
@@ -276,21 +282,21 @@ export class SimulatedReplica implements TermProcess {
     this.term?.end(true);
     this.term = null;
     this.leader = leader;
-    for (const requester of this.#relayed) requester.answer(null);
-    this.#relayed.clear();
+    for (const requester of this.#relayedRequests) requester.answer(null);
+    this.#relayedRequests.clear();
     if (leader !== null) this.#serveWaiting();
   }
 
   #serveWaiting(): void {
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
-    for (const requester of waiting) this.handleRequest(requester);
+    const requests = [...this.#waitingRequests];
+    this.#waitingRequests.clear();
+    for (const requester of requests) this.handleRequest(requester);
   }
 }
 
 /**
- * Returns the replication limits for a run. The reply cache is large enough never to evict, but far
- * below a million entries, whose allocation would take longer than most runs. Simulated
+ * Returns the replication limits for a run. The answer index is large enough never to evict, but
+ * far below a million entries, whose allocation would take longer than most runs. Simulated
  * participants wait one heartbeat interval for a reply, so a pause of that length must be detected.
  */
 function replicationLimits(options: PersistentSimulationOptions): ReplicationLimits {

@@ -110,10 +110,15 @@ export class SimulatedServers {
     return read(state, call);
   }
 
-  /** Returns the state that answers a read sent to `own`. Any server connected to it may answer. */
-  #stateFor(own: Server): StoreState {
+  /**
+   * Returns the state that answers a read sent to `contactedServer`. Any server connected to it may
+   * answer.
+   */
+  #stateFor(contactedServer: Server): StoreState {
     const { time: { nowMs }, options: { faults: { lagRate, lagMaxMs } } } = this.#world;
-    const server = own.outage === "cut" ? own : this.#pick(this.#connected)!;
+    const server = contactedServer.outage === "cut"
+      ? contactedServer
+      : this.#pickServer(this.#connectedServers)!;
     if (nowMs < server.behindUntil) return this.states.at(server.behindSince);
     const isLagging = !this.#isHealed && lagRate > 0 && this.#random.chance(lagRate);
     return this.states.at(isLagging ? nowMs - this.#random.between(0, lagMaxMs) : nowMs);
@@ -132,15 +137,15 @@ export class SimulatedServers {
       counts.failedCommits++;
       return incoming.answer(new StreamFailure("the disk is full"));
     }
-    const verdict = this.states.check(call);
-    if (verdict !== true) return incoming.answer(verdict);
-    const isChecked = call.type === "append" && !call.isUnconditional;
-    if (isChecked && this.#pendingAppend !== null) {
+    const checkResult = this.states.check(call);
+    if (checkResult !== true) return incoming.answer(checkResult);
+    const isConditional = call.type === "append" && !call.isUnconditional;
+    if (isConditional && this.#pendingAppend !== null) {
       this.#pendingAppend.refused++;
       return incoming.answer(false);
     }
     const proposal = { refused: 0 };
-    if (isChecked) this.#pendingAppend = proposal;
+    if (isConditional) this.#pendingAppend = proposal;
     const epoch = this.#epoch;
     const isStuck = this.drawLoss();
     const stuckMs = isStuck ? this.#random.between(0, options.faults.lagMaxMs) : 0;
@@ -149,7 +154,7 @@ export class SimulatedServers {
       if (epoch === this.#epoch && !isStuck) return incoming.answer(this.#apply(incoming));
       counts.vainRefusals += proposal.refused;
       // The next leader may have the entry.
-      this.#dropOrDelay(this.#pick(this.all)!, incoming);
+      this.#dropOrDelay(this.#pickServer(this.all)!, incoming);
     });
   }
 
@@ -168,7 +173,7 @@ export class SimulatedServers {
   /** Fails a server, often the leader, until `until`. Returns false if no server is left. */
   fail(outage: Outage, until: Millis): boolean {
     const leader = this.#random.chance(0.5) ? this.#leader : null;
-    const server = leader ?? this.#pick(this.#connected);
+    const server = leader ?? this.#pickServer(this.#connectedServers);
     if (server !== undefined) this.#fail(server, outage, until);
     return server !== undefined;
   }
@@ -213,7 +218,7 @@ export class SimulatedServers {
   /** Elects a new leader if one is needed and a majority is connected. */
   #elect(): void {
     const { time, options, spans, counts } = this.#world;
-    const hasMajority = 2 * this.#connected.length > this.all.length;
+    const hasMajority = 2 * this.#connectedServers.length > this.all.length;
     if (hasMajority && this.#leader?.outage === null) return;
     this.#leader = this.#pendingAppend = null;
     spans.begin("store", null);
@@ -223,15 +228,15 @@ export class SimulatedServers {
       if (epoch !== this.#epoch) return;
       counts.elections++;
       spans.end("store", null);
-      this.#leader = this.#pick(this.#connected)!;
+      this.#leader = this.#pickServer(this.#connectedServers)!;
     });
   }
 
-  get #connected(): Server[] {
+  get #connectedServers(): Server[] {
     return this.all.filter(({ outage }) => outage === null);
   }
 
-  #pick(servers: readonly Server[]): Server | undefined {
+  #pickServer(servers: readonly Server[]): Server | undefined {
     return servers.length === 0 ? undefined : servers[this.#random.below(servers.length)];
   }
 }

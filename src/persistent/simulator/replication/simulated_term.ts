@@ -52,7 +52,7 @@ export class SimulatedTerm {
     this.#cluster = cluster;
     this.record = record;
     this.#process = process;
-    this.#links = new SimulatedLinks(cluster.world, this.#linksHost());
+    this.#links = new SimulatedLinks(cluster.world, this.#makeLinksHost());
   }
 
   get members(): MemberView[] {
@@ -73,9 +73,9 @@ export class SimulatedTerm {
     return this.#requesters.get(connection)!.arrivedAt;
   }
 
-  begin(make: (outbox: CoordinatorOutbox) => Term): void {
+  begin(createTerm: (outbox: CoordinatorOutbox) => Term): void {
     this.record.isActing = true;
-    this.#term = make(this.#outbox());
+    this.#term = createTerm(this.#makeOutbox());
     for (const dial of this.#pendingDials) dial();
     this.scheduleDeadline();
   }
@@ -90,13 +90,14 @@ export class SimulatedTerm {
   }
 
   handleRequest(requester: Requester): void {
-    const { confirm = (term, then) => term.confirm(then) } = this.#cluster.world.options.makers!;
+    const { confirm = (term, onConfirmed) => term.confirm(onConfirmed) } = this.#cluster.world
+      .options.makers!;
     const connection = ++this.#lastConnection;
     this.#requesters.set(connection, {
       requester,
       arrivedAt: this.#cluster.world.time.nowMs,
     });
-    this.#input((term) => {
+    this.#handleInput((term) => {
       if (requester.request !== null) term.request(connection, requester.request);
       else confirm(term, () => this.#answer(connection, this.members));
     });
@@ -117,7 +118,7 @@ export class SimulatedTerm {
 
   // --- turns
 
-  #input(handle: (term: Term, now: Millis) => void): void {
+  #handleInput(handle: (term: Term, now: Millis) => void): void {
     if (!this.record.isActing) return;
     handle(this.#term!, this.#process.now());
     const { random } = this.#cluster;
@@ -147,22 +148,22 @@ export class SimulatedTerm {
 
   // --- delivery connections
 
-  #linksHost(): LinksHost {
+  #makeLinksHost(): LinksHost {
     return {
       coordinator: this.#process.coordinator,
       whenRunning: (action) => this.#process.whenRunning(action),
       received: ({ link, id, session }, answer) =>
-        this.#input((term, now) => {
+        this.#handleInput((term, now) => {
           if (answer.type === "logged") return term.acknowledged(link, answer.seq);
           term.linkOpened(link, id, session, answer.logged, now, answer.at, answer.diverged);
         }),
-      failed: ({ id, session }, isGone) =>
-        this.#input((term, now) => term.linkFailed(id, session, now, isGone)),
-      closed: ({ link }) => this.#input((term) => term.linkClosed(link)),
+      failed: ({ id, session }, hasExited) =>
+        this.#handleInput((term, now) => term.linkFailed(id, session, now, hasExited)),
+      closed: ({ link }) => this.#handleInput((term) => term.linkClosed(link)),
     };
   }
 
-  #outbox(): CoordinatorOutbox {
+  #makeOutbox(): CoordinatorOutbox {
     const { world } = this.#cluster;
     const outbox: CoordinatorOutbox = {
       reply: (connection, reply) => this.#answer(connection, reply),
@@ -177,10 +178,10 @@ export class SimulatedTerm {
       deliver: (link, messages) => {
         if (this.#process.step()) this.#links.deliver(link, messages);
       },
-      closeLink: (link, why) => {
-        const served = this.#process.step() ? this.#links.close(link, why) : undefined;
-        if (served === undefined || why === "silent" || why === "invalid") return;
-        const { id, session } = served;
+      closeLink: (link, reason) => {
+        const linkInfo = this.#process.step() ? this.#links.close(link, reason) : undefined;
+        if (linkInfo === undefined || reason === "silent" || reason === "invalid") return;
+        const { id, session } = linkInfo;
         world.observe({ event: "dismissed", member: world.numberOf(id), session });
       },
     };

@@ -35,13 +35,13 @@ const KILL_SHARE = 0.4;
 const TRIM_DELAY_MAX_MS: Millis = 100;
 
 /** A size limit leaves at most this much room. */
-const ROOM_MAX_BYTES = 2000;
+const MAX_HEADROOM_BYTES = 2000;
 
 /**
  * A size limit is permanent only if both the reserve and the rest of the stream are at least this
  * large.
  */
-const PERMANENT_MIN_BYTES = 8192;
+const MIN_PERMANENT_LIMIT_BYTES = 8192;
 
 /** The coordinators, as the operator sees them. */
 export interface OperatedCoordinators {
@@ -61,7 +61,7 @@ export class StreamOperator implements OperatorObserver {
    * Whether the operator has deleted the stream's tail, or restored the stream, since the latest
    * entry.
    */
-  #hasCutTail = false;
+  #hasLostTail = false;
   /** Whether the operator killed all coordinators after its latest action. */
   #hasKilled = false;
   /** Whether the stream's size limit is never lifted. */
@@ -100,29 +100,29 @@ export class StreamOperator implements OperatorObserver {
     world.schedule(faults.sizeLimits, () => this.#limitSize());
     for (let i = 0; i < faults.snapshotRestores; i++) {
       const at = this.#random.between(0, faultPeriodMs);
-      const saved: Partial<Record<"stream" | "bucket", StoreState>> = {};
+      const snapshots: Partial<Record<"stream" | "bucket", StoreState>> = {};
       for (const part of ["stream", "bucket"] as const) {
-        time.at(this.#random.between(0, at), () => saved[part] = this.#states.latest);
+        time.at(this.#random.between(0, at), () => snapshots[part] = this.#states.latest);
       }
-      time.at(at, () => this.#restore(saved.stream!.stream, saved.bucket!.bucket));
+      time.at(at, () => this.#restore(snapshots.stream!.stream, snapshots.bucket!.bucket));
     }
   }
 
-  // --- OperatorWatch
+  // --- OperatorObserver
 
   excusesLoss({ index }: Entry, isRecorded: boolean): boolean {
     const { counts } = this.#world;
     const stream = this.#states.latest.stream!;
     do index--; while (entryAt(stream, index) === "foreign");
-    // A leader that dies between releasing its reserve and writing its next entry leaves the same
-    // traces as a loss. A leader that was ahead of a restored stream may only record that after
-    // another leader's term.
-    return this.#hasCutTail || isRecorded && counts.snapshotRestores > 0 ||
+    // A leader that dies between releasing its reserve and writing its next entry leaves a stream
+    // that looks as if it had lost its tail. A leader that was ahead of a restored stream may only
+    // record the restore after another leader's term.
+    return this.#hasLostTail || isRecorded && counts.snapshotRestores > 0 ||
       counts.sizeLimits > 0 && entryAt(stream, index) === null;
   }
 
   stored(entry: Entry): void {
-    this.#hasCutTail = false;
+    this.#hasLostTail = false;
     this.#hasPadded ||= entry.padding !== undefined;
     const { members, removed, answers, messages, store } = entry;
     const isRequest = answers.length > messages.length;
@@ -139,16 +139,16 @@ export class StreamOperator implements OperatorObserver {
     if (followUp !== null && this.#now < this.#world.options.faultPeriodMs) followUp();
   }
 
-  isBucketAhead(mark: StreamPosition): boolean {
+  isBucketAhead(position: StreamPosition): boolean {
     const latest = this.#latestInBucket;
     // A starting coordinator must read the bucket. A running one continues if that read fails.
-    const isRead = this.#hasKilled || this.#world.counts.failedCalls === 0;
-    return isRead && latest !== null && latest.time > mark.time;
+    const isBucketRead = this.#hasKilled || this.#world.counts.failedCalls === 0;
+    return isBucketRead && latest !== null && latest.time > position.time;
   }
 
   restored(lastSeq: number): void {
     let first = 1;
-    for (const { messages } of entriesOf(this.#states.latest.stream!)) {
+    for (const { messages } of readAllEntries(this.#states.latest.stream!)) {
       if (messages.length === 0) continue;
       this.#reportDeleted(first, messages[0]!.seq - 1);
       first = messages.at(-1)!.seq + 1;
@@ -204,7 +204,7 @@ export class StreamOperator implements OperatorObserver {
   }
 
   #loseBucket(): void {
-    if (this.#hasCutTail || !isRecoverable(this.#states.latest.stream)) return;
+    if (this.#hasLostTail || !isRecoverable(this.#states.latest.stream)) return;
     this.#world.counts.bucketLosses++;
     const older = this.#states.at(this.#random.between(0, this.#now)).bucket;
     this.#replace({ bucket: [null, {}, older][this.#random.below(3)] ?? null });
@@ -212,9 +212,9 @@ export class StreamOperator implements OperatorObserver {
   }
 
   #restore(stream: StreamState | null, bucket: StoreState["bucket"]): void {
-    if (this.#hasCutTail || stream === null || !isRecoverable(stream)) return;
+    if (this.#hasLostTail || stream === null || !isRecoverable(stream)) return;
     this.#world.counts.snapshotRestores++;
-    this.#hasCutTail = true;
+    this.#hasLostTail = true;
     this.#replaceStream({ ...stream, isRestored: this.#random.chance(0.2) });
     if (this.#random.chance(0.7)) this.#replace({ bucket });
     this.#maybeKillAll();
@@ -223,7 +223,7 @@ export class StreamOperator implements OperatorObserver {
   #limitSize(): void {
     const world = this.#world;
     world.counts.sizeLimits++;
-    const bytes = this.#states.usedBytes + this.#random.below(ROOM_MAX_BYTES);
+    const bytes = this.#states.usedBytes + this.#random.below(MAX_HEADROOM_BYTES);
     const limit = { bytes, isExact: this.#random.chance(0.5) };
     const end = world.drawFaultEnd(world.options.faultPeriodMs);
     if (this.#isLimitPermanent) return;
@@ -242,12 +242,12 @@ export class StreamOperator implements OperatorObserver {
   get #canRecover(): boolean {
     const { purges, trims, snapshotRestores } = this.#world.options.faults;
     if (purges + trims + snapshotRestores > 0) return false;
-    const entries = entriesOf(this.#states.latest.stream!);
+    const entries = readAllEntries(this.#states.latest.stream!);
     const paddingBytes = sumBy(entries, ({ padding }) => padding?.length ?? 0);
     // A leader whose maintenance has just deleted the reserve writes a new one in its next turn.
-    if (this.#hasPadded && paddingBytes < PERMANENT_MIN_BYTES) return false;
+    if (this.#hasPadded && paddingBytes < MIN_PERMANENT_LIMIT_BYTES) return false;
     return entries.some(({ lastSeq }) => lastSeq > 0) &&
-      this.#states.usedBytes - paddingBytes >= PERMANENT_MIN_BYTES;
+      this.#states.usedBytes - paddingBytes >= MIN_PERMANENT_LIMIT_BYTES;
   }
 
   get #now(): Millis {
@@ -268,7 +268,7 @@ export class StreamOperator implements OperatorObserver {
   get #damageableStream(): StreamState | null {
     const { stream } = this.#states.latest;
     const latest = this.#latestInBucket;
-    if (this.#hasCutTail || stream === null || stream.first > stream.last) return null;
+    if (this.#hasLostTail || stream === null || stream.first > stream.last) return null;
     if (this.#lastChange === null) return null;
     const { failedCalls, staleReads, bucketLosses, snapshotRestores } = this.#world.counts;
     const wasFaultFree = failedCalls + staleReads + bucketLosses + snapshotRestores === 0;
@@ -277,13 +277,13 @@ export class StreamOperator implements OperatorObserver {
     return isSaved || wasFaultFree && this.#coordinators.isIdle() ? stream : null;
   }
 
-  /** Reports the entries that are about to be lost to the checkers. */
+  /** Notifies the checkers of the entries that are about to be lost. */
   #reportRemoval(stream: StreamState, first: number, last: number): void {
-    for (const { index, messages } of entriesOf(stream)) {
+    for (const { index, messages } of readAllEntries(stream)) {
       if (index < first || index > last || messages.length === 0) continue;
       this.#reportDeleted(messages[0]!.seq, messages.at(-1)!.seq);
     }
-    this.#hasCutTail ||= entriesOf(stream).every(({ index }) => index <= last);
+    this.#hasLostTail ||= readAllEntries(stream).every(({ index }) => index <= last);
     this.#world.spans.note("deletion", null);
     // The bucket is read through its leader, which has everything from before this action.
     this.#states.forgetPast();
@@ -310,7 +310,7 @@ export class StreamOperator implements OperatorObserver {
   }
 }
 
-function entriesOf(stream: StreamState): Entry[] {
+function readAllEntries(stream: StreamState): Entry[] {
   const entries: Entry[] = [];
   for (let index = stream.first; index <= stream.last; index++) {
     const entry = entryAt(stream, index);

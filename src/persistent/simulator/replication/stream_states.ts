@@ -53,7 +53,7 @@ export class StreamStates {
    */
   limit: { readonly bytes: number; readonly isExact: boolean } | null = null;
   readonly #states: StoreState[] = [{ since: -Infinity, stream: emptyStream(), bucket: {} }];
-  #revisions = 0;
+  #lastRevision = 0;
 
   get latest(): StoreState {
     return this.#states.at(-1)!;
@@ -85,23 +85,25 @@ export class StreamStates {
     if (stream === null) return call.type === "append" ? NO_RESPONDER : NO_STREAM;
     if (call.type !== "append" || call.isUnconditional) return true;
     const { entry, needsPrevious } = call;
-    if (entry.index !== stream.last + 1 || needsPrevious && !has(stream, stream.last)) return false;
+    if (entry.index !== stream.last + 1 || needsPrevious && !hasEntry(stream, stream.last)) {
+      return false;
+    }
     if (this.limit === null) return true;
     const bytes = this.limit.isExact ? encodeEntry(entry).length : 0;
-    return this.usedBytes + bytes <= this.limit.bytes || FULL;
+    return this.usedBytes + bytes <= this.limit.bytes || SERVERS_FULL;
   }
 
   /** Performs a write, and returns its outcome. */
   write(call: Write, now: Millis): boolean | null | StreamFailure {
-    const verdict = this.check(call);
-    if (verdict !== true) return verdict;
+    const checkResult = this.check(call);
+    if (checkResult !== true) return checkResult;
     const { stream, bucket } = this.latest;
     switch (call.type) {
       case "append":
         this.publish(encodeEntry({ ...call.entry, index: stream!.last + 1 }), now);
         return true;
       case "putCheckpoint": {
-        const value = { bytes: encodePlain(call.checkpoint), revision: ++this.#revisions };
+        const value = { bytes: encodePlain(call.checkpoint), revision: ++this.#lastRevision };
         this.change({ bucket: { ...bucket, [call.key ?? "checkpoint"]: value } }, now);
         return true;
       }
@@ -137,7 +139,7 @@ export class StreamStates {
 
   delete(index: number, now: Millis): void {
     const stream = this.latest.stream!;
-    if (!has(stream, index)) return;
+    if (!hasEntry(stream, index)) return;
     const holes = [...stream.holes, index];
     this.change({ stream: withoutLeadingHoles({ ...stream, holes }) }, now);
   }
@@ -176,12 +178,12 @@ export function read({ stream, bucket }: StoreState, call: Read): unknown {
 
 /** Reads an entry; null if the stream doesn't have it. */
 export function entryAt(stream: StreamState, index: number): Entry | Unreadable | null {
-  if (!has(stream, index)) return null;
+  if (!hasEntry(stream, index)) return null;
   const slot = stream.slots[index - 1]!;
   return typeof slot === "string" ? slot : decodeEntry(slot);
 }
 
-const FULL = new FullFailure("the servers are full");
+const SERVERS_FULL = new FullFailure("the servers are full");
 const NO_STREAM = new MissingFailure("the stream has been deleted");
 const NO_BUCKET = new MissingFailure("the bucket has been deleted");
 const NO_RESPONDER = new StreamFailure("the stream has no leader");
@@ -190,7 +192,7 @@ function emptyStream(): StreamState {
   return { slots: [], first: 1, last: 0, holes: [], isRestored: false };
 }
 
-function has({ first, last, holes }: StreamState, index: number): boolean {
+function hasEntry({ first, last, holes }: StreamState, index: number): boolean {
   return first <= index && index <= last && !holes.includes(index);
 }
 

@@ -36,7 +36,7 @@ interface StoredEntry {
   readonly last: PersistentEvent | null;
 }
 
-/** The term whose time a coordinator has heard, and the round trip of that reply. */
+/** The term that a coordinator synchronized its clock with, and the round trip of that exchange. */
 export interface HeardTerm {
   readonly name: string;
   readonly roundTripMs: Millis;
@@ -54,8 +54,8 @@ export interface OperatorObserver {
    * Returns whether the operator's actions explain a loss of the stream's tail before this entry.
    */
   excusesLoss(entry: Entry, isRecorded: boolean): boolean;
-  /** Returns whether the bucket shows that the store was beyond `mark`. */
-  isBucketAhead(mark: StreamPosition): boolean;
+  /** Returns whether the bucket shows that the store was beyond `position`. */
+  isBucketAhead(position: StreamPosition): boolean;
   /**
    * Called when the store has been rolled back to a state that may be missing some of its messages.
    */
@@ -65,15 +65,15 @@ export interface OperatorObserver {
 
 export class TermTracker implements StreamObserver {
   readonly #world: PersistentWorld;
-  readonly #proposed = new Map<string, TrackedTerm>();
+  readonly #proposedTerms = new Map<string, TrackedTerm>();
   /** The terms whose first entry is stored, and when it was. */
-  readonly #stored: { readonly term: TrackedTerm; readonly storedAt: Millis }[] = [];
+  readonly #startedTerms: { readonly term: TrackedTerm; readonly storedAt: Millis }[] = [];
   /** The events that each entry committed. */
   readonly #events: PersistentEvent[][] = [];
   /** The entries of all timelines. Only kept if the run has an operator. */
   readonly #entries: StoredEntry[] = [];
-  #last: PersistentEvent | null = null;
-  /** Is notified of each entry. */
+  #lastChange: PersistentEvent | null = null;
+  /** The operator, which is notified of each stored entry. */
   operator: OperatorObserver | null = null;
 
   constructor(world: PersistentWorld) {
@@ -82,21 +82,25 @@ export class TermTracker implements StreamObserver {
 
   /** The term that started last. */
   get current(): TrackedTerm | undefined {
-    return this.#stored.at(-1)?.term;
+    return this.#startedTerms.at(-1)?.term;
   }
 
   /** The names of all proposed terms. */
   get names(): Iterable<string> {
-    return this.#proposed.keys();
+    return this.#proposedTerms.keys();
   }
 
   /** The terms that started, for the checkers. */
   get records(): TermRecord[] {
-    return this.#stored.map(({ term: { leader, aheadMs, heard, answered }, storedAt }) => {
-      const term = this.#stored.findIndex(({ term }) => term.name === heard?.name);
-      const known = heard === null ? null : { term, roundTripMs: heard.roundTripMs };
-      return { leader: leader + 1, storedAt, aheadMs, heard: known, answered };
-    });
+    return this.#startedTerms.map(
+      ({ term: { leader, aheadMs, heard: lastClockSync, answered }, storedAt }) => {
+        const term = this.#startedTerms.findIndex(({ term }) => term.name === lastClockSync?.name);
+        const clockSync = lastClockSync === null
+          ? null
+          : { term, roundTripMs: lastClockSync.roundTripMs };
+        return { leader: leader + 1, storedAt, aheadMs, heard: clockSync, answered };
+      },
+    );
   }
 
   /** Records that a coordinator proposes a term, at group time `time`. */
@@ -104,7 +108,7 @@ export class TermTracker implements StreamObserver {
     name: string,
     leader: number,
     time: Millis,
-    heard: HeardTerm | null,
+    lastClockSync: HeardTerm | null,
     salvage: Salvage,
   ): TrackedTerm {
     const aheadMs = time - this.#world.time.nowMs;
@@ -112,13 +116,13 @@ export class TermTracker implements StreamObserver {
       name,
       leader,
       aheadMs,
-      heard,
+      heard: lastClockSync,
       answered: null,
       isActing: false,
       granted: [],
       salvage,
     };
-    return this.#proposed.getOrInsert(name, term);
+    return this.#proposedTerms.getOrInsert(name, term);
   }
 
   /** Records an event of a leader, which takes effect only if a stored entry contains it. */
@@ -134,11 +138,11 @@ export class TermTracker implements StreamObserver {
 
   stored(entry: Entry): void {
     const { time, counts } = this.#world;
-    const term = this.#proposed.get(entry.term)!;
+    const term = this.#proposedTerms.get(entry.term)!;
     if (entry.leader !== null) {
       if (this.current !== undefined) counts.takeOvers++;
       if (this.current?.isActing) counts.deposed++;
-      this.#stored.push({ term, storedAt: time.nowMs });
+      this.#startedTerms.push({ term, storedAt: time.nowMs });
       if (this.operator?.excusesLoss(entry, term.salvage.loss !== null)) {
         this.#recordRollback(term.salvage, this.operator);
       }
@@ -150,8 +154,8 @@ export class TermTracker implements StreamObserver {
     for (const event of events) this.#world.redo(event);
     this.#events.push(events);
     if (this.operator === null) return;
-    this.#last = events.at(-1) ?? this.#last;
-    this.#entries.push({ mark: copyPosition(entry), term: entry.term, last: this.#last });
+    this.#lastChange = events.at(-1) ?? this.#lastChange;
+    this.#entries.push({ mark: copyPosition(entry), term: entry.term, last: this.#lastChange });
     this.operator.stored(entry);
   }
 
@@ -161,14 +165,14 @@ export class TermTracker implements StreamObserver {
    * action, the checkers excuse no loss.
    */
   #recordRollback({ state, loss }: Salvage, operator: OperatorObserver): void {
-    const stored = this.#entries.findLast(({ mark, term }) =>
-      term === state.term && mark.answered === state.answered && mark.time <= state.time
+    const stored = this.#entries.findLast(({ mark: position, term }) =>
+      term === state.term && position.answered === state.answered && position.time <= state.time
     );
     const last = stored?.last ?? null;
-    if (last === this.#last && loss === null) return;
+    if (last === this.#lastChange && loss === null) return;
     const isRecorded = loss !== null || stored !== undefined && operator.isBucketAhead(stored.mark);
-    this.#last = { event: "restored", last, isRecorded };
-    this.#world.observe(this.#last);
+    this.#lastChange = { event: "restored", last, isRecorded };
+    this.#world.observe(this.#lastChange);
     this.#world.spans.note("restore", null);
     operator.restored(state.lastSeq);
   }
