@@ -57,7 +57,7 @@ Deno.test("digests give each property the same verdict as logs, or none", () => 
 /**
  * The minimum fraction of the logs' verdicts that digests also reach, on random runs with faults.
  */
-const SHARE: Readonly<Partial<Record<DeliveryProperty, number>>> = {
+const MIN_DECIDED_FRACTION: Readonly<Partial<Record<DeliveryProperty, number>>> = {
   integrity: 1,
   validity: 0.9,
   agreement: 0.95,
@@ -70,20 +70,25 @@ Deno.test("digests suffice for most verdicts", () => {
     reference: new ReferenceRun(run),
     verdicts: checkDigests(digestsOf(run)).verdicts,
   }));
-  for (const [property, share] of Object.entries(SHARE) as [DeliveryProperty, number][]) {
+  for (
+    const [property, fraction] of Object.entries(MIN_DECIDED_FRACTION) as [
+      DeliveryProperty,
+      number,
+    ][]
+  ) {
     const known = drawn.filter(({ reference }) =>
       REFERENCE[property](reference) !== "inconclusive"
     );
     assert.ok(known.length >= 100);
     const reported = known.filter(({ verdicts }) => verdicts[property].outcome !== "inconclusive");
     assert.ok(
-      reported.length >= share * known.length,
+      reported.length >= fraction * known.length,
       `${property}: ${reported.length} of ${known.length}`,
     );
   }
 });
 
-Deno.test("by digests, the measures are what counting by hand gives, or null", () => {
+Deno.test("digest measures match the reference measures, or are null", () => {
   fc.assert(
     fc.property(runs, (sample) => {
       const { measures } = checkDigests(digestsOf(sample.run));
@@ -108,7 +113,7 @@ Deno.test("by digests, the measures are what counting by hand gives, or null", (
   );
 });
 
-Deno.test("by digests, the rate is that of the logs", () => {
+Deno.test("digests give the same delivery rate as logs", () => {
   fc.assert(
     fc.property(runs, (sample) => {
       fc.pre([...sample.run.journals.values()].every(isTimed));
@@ -122,10 +127,14 @@ Deno.test("by digests, the rate is that of the logs", () => {
 const PROCESSES = 4;
 
 /** Changes the deliveries of one process. */
-function change(actions: Action[][], process: number, edit: (log: Action[]) => Action[]): Run {
-  const own = actions[process]!;
-  const others = own.filter(({ kind }) => kind !== "deliver");
-  actions[process] = [...others, ...edit(own.filter(({ kind }) => kind === "deliver"))];
+function editDeliveries(
+  actions: Action[][],
+  process: number,
+  edit: (log: Action[]) => Action[],
+): Run {
+  const processActions = actions[process]!;
+  const others = processActions.filter(({ kind }) => kind !== "deliver");
+  actions[process] = [...others, ...edit(processActions.filter(({ kind }) => kind === "deliver"))];
   return runOfActions(actions);
 }
 
@@ -143,10 +152,10 @@ function witnessOf(run: Run, property: Property) {
 }
 
 Deno.test("in a clean run in total order, all properties that need no logs hold, and the counts are known", () => {
-  const judgement = checkDigests(digestsOf(runOfActions(cleanRun())));
-  assert.equal(outcomes(judgement), "hhhhih");
-  assert.equal(judgement.verdicts.causal.reason, "no logs were kept");
-  assert.deepEqual(judgement.measures, {
+  const result = checkDigests(digestsOf(runOfActions(cleanRun())));
+  assert.equal(outcomes(result), "hhhhih");
+  assert.equal(result.verdicts.causal.reason, "no logs were kept");
+  assert.deepEqual(result.measures, {
     compared: PROCESSES,
     messages: 40,
     rounds: 40,
@@ -155,15 +164,15 @@ Deno.test("in a clean run in total order, all properties that need no logs hold,
     pending: 0,
     duplicated: 0,
   });
-  assert.deepEqual([judgement.latencyMs, judgement.ownLatencyMs], [null, null]);
+  assert.deepEqual([result.latencyMs, result.ownLatencyMs], [null, null]);
 });
 
 for (const position of [0, 17, 38]) {
   for (let process = 0; process < PROCESSES; process++) {
-    Deno.test(`without logs, a swap at ${position} of process ${process} shows`, () => {
+    Deno.test(`without logs, a swap at ${position} of process ${process} is detected`, () => {
       const swap = (log: Action[]) =>
         log.toSpliced(position, 2, log[position + 1]!, log[position]!);
-      const run = change(cleanRun(), process, swap);
+      const run = editDeliveries(cleanRun(), process, swap);
       assert.equal(outcomesOf(run), "hhhhiv");
       const { processes, sentence } = witnessOf(run, "total")!;
       assert.ok(processes.includes(process), sentence);
@@ -175,22 +184,22 @@ for (const position of [0, 17, 38]) {
       assert.deepEqual([roundsOutOfOrder, lost, duplicated], [null, 0, 0]);
     });
 
-    Deno.test(`without logs, a loss at ${position} of process ${process} shows`, () => {
-      const run = change(cleanRun(), process, (log) => log.toSpliced(position, 1));
-      const judgement = checkDigests(digestsOf(run));
-      assert.equal(judgement.verdicts.agreement.outcome, "violated");
-      assert.ok(judgement.verdicts.agreement.witness!.processes.includes(process));
-      assert.equal(judgement.verdicts.integrity.outcome, "holds");
-      assert.equal(judgement.verdicts.total.outcome, "inconclusive");
+    Deno.test(`without logs, a loss at ${position} of process ${process} is detected`, () => {
+      const run = editDeliveries(cleanRun(), process, (log) => log.toSpliced(position, 1));
+      const result = checkDigests(digestsOf(run));
+      assert.equal(result.verdicts.agreement.outcome, "violated");
+      assert.ok(result.verdicts.agreement.witness!.processes.includes(process));
+      assert.equal(result.verdicts.integrity.outcome, "holds");
+      assert.equal(result.verdicts.total.outcome, "inconclusive");
       // Position 38 holds the last message of its sender: no later one shows the gap.
-      assert.equal(judgement.verdicts.fifo.outcome, position < 38 ? "violated" : "holds");
-      const { roundsOutOfOrder, lost, duplicated } = judgement.measures;
+      assert.equal(result.verdicts.fifo.outcome, position < 38 ? "violated" : "holds");
+      const { roundsOutOfOrder, lost, duplicated } = result.measures;
       assert.deepEqual([roundsOutOfOrder, lost, duplicated], [null, 1, 0]);
     });
 
-    Deno.test(`without logs, a double at ${position} of process ${process} shows`, () => {
-      const double = (log: Action[]) => log.toSpliced(position + 1, 0, log[position]!);
-      const run = change(cleanRun(), process, double);
+    Deno.test(`without logs, a duplicate at ${position} of process ${process} is detected`, () => {
+      const duplicate = (log: Action[]) => log.toSpliced(position + 1, 0, log[position]!);
+      const run = editDeliveries(cleanRun(), process, duplicate);
       assert.equal(outcomesOf(run), "vhhhih");
       const { sender, seq } = cleanRun()[process]!.filter(({ kind }) =>
         kind === "deliver"
@@ -223,7 +232,7 @@ Deno.test("without logs, a message that was never multicast violates integrity",
 Deno.test("without logs, an incomplete process isn't blamed", () => {
   assert.equal(outcomesOf(runOf(["m1 m2 d0:1", "d0:1"], [0, 1])), "hihhhh");
   assert.equal(outcomesOf(runOf(["m1 m2 d0:1 d0:2", "d0:1"], [1])), "hhihhi");
-  // Process 0 ended and lacks what process 1 delivered.
+  // Process 0 finished, and is missing a message that process 1 delivered.
   assert.equal(outcomesOf(runOf(["m1 m2 d0:1", "d0:1 d0:2"], [1])), "hvvhhi");
 });
 
@@ -243,9 +252,9 @@ Deno.test("without logs, a missing digest leaves the properties that depend on i
 });
 
 Deno.test("without any digest nothing is known", () => {
-  const judgement = checkDigests(digestsOf(runOf([null, null])));
-  assert.equal(outcomes(judgement), "iiiiii");
-  assert.equal(judgement.deliveredPerSecond, null);
+  const result = checkDigests(digestsOf(runOf([null, null])));
+  assert.equal(outcomes(result), "iiiiii");
+  assert.equal(result.deliveredPerSecond, null);
 });
 
 Deno.test("without logs, late messages beyond the window make the affected properties inconclusive", () => {
@@ -263,24 +272,24 @@ Deno.test("without logs, late messages beyond the window make the affected prope
     senders: [counts(delivered, unplaced)],
     firstSkip: { sender: 0, seq: multicast, position: 0 },
   });
-  const judged = (summary: DigestSummary) =>
+  const checkSummary = (summary: DigestSummary) =>
     checkDigests({ processes: 1, digests: new Map([[0, summary]]), incomplete: new Set() });
-  const late = judged(digest(multicast, 2));
+  const late = checkSummary(digest(multicast, 2));
   assert.equal(late.verdicts.integrity.outcome, "inconclusive");
   assert.match(late.verdicts.integrity.reason!, /delivered 2 messages so late/);
   assert.equal(late.verdicts.validity.outcome, "inconclusive");
   assert.deepEqual([late.measures.lost, late.measures.duplicated], [null, null]);
-  // Even if both came for the first time, one is missing.
-  const missing = judged(digest(multicast - 1, 2));
+  // Even if neither late delivery was a duplicate, one message is missing.
+  const missing = checkSummary(digest(multicast - 1, 2));
   assert.equal(missing.verdicts.validity.outcome, "violated");
 });
 
 Deno.test("messages of one sender alone are in causal order if they are in sequence", () => {
-  const one: Outcome = "holds";
+  const expected: Outcome = "holds";
   const verdict = (run: Run) => checkDigests(digestsOf(run)).verdicts.causal.outcome;
-  assert.equal(verdict(runOf(["m1 d0:1 m2 d0:2", "d0:1 d0:2"])), one);
+  assert.equal(verdict(runOf(["m1 d0:1 m2 d0:2", "d0:1 d0:2"])), expected);
   assert.equal(verdict(runOf(["m1 d0:1 m2 d0:2", "d0:2 d0:1"])), "violated");
   assert.equal(verdict(runOf(["m1 d0:1 d1:1", "d0:1 m1 d1:1"])), "inconclusive");
-  // Delivered before it is multicast, it is a cause of itself.
+  // A message that is delivered before its multicast is its own cause.
   assert.equal(verdict(runOf(["d0:1 d0:2 m1 m2", "d0:1 d0:2"])), "inconclusive");
 });

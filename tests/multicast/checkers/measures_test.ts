@@ -15,7 +15,7 @@ function indexOf(scripts: readonly (string | null)[]): MessageIndex {
   return new MessageIndex(runOf(scripts));
 }
 
-Deno.test("moved and inversions of a sequence are what counting by hand gives", () => {
+Deno.test("countMoved and countInversions match brute force", () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 40 }), (numbers) => {
       const distinct = Int32Array.from(new Set(numbers));
@@ -33,7 +33,7 @@ Deno.test("a reversed log of 100,000 is counted exactly", () => {
   assert.equal(countInversions(reversed), 100_000 * 99_999 / 2);
 });
 
-Deno.test("a process without a journal is left out of the rounds, one with an empty log is not", () => {
+Deno.test("a process without a journal is excluded from the rounds, but one with an empty log is not", () => {
   const scripts = ["m1 m2 d0:1 d0:2", "d0:1 d0:2"];
   const { compared, roundsOutOfOrder, lost } = measure(indexOf([...scripts, null]));
   assert.deepEqual([compared, roundsOutOfOrder, lost], [2, 0, 0]);
@@ -64,7 +64,7 @@ Deno.test("latency is to the last delivery or to the sender's own", () => {
   assert.deepEqual(
     [...latencies(new MessageIndex(run), "last-delivery")],
     [40],
-    "0:2 never came to process 2",
+    "process 2 never delivered 0:2",
   );
   assert.deepEqual([...latencies(new MessageIndex(run), "own-delivery")], [3, 1]);
   const crashed = { ...run, incomplete: new Set([2]) };
@@ -73,7 +73,7 @@ Deno.test("latency is to the last delivery or to the sender's own", () => {
   assert.deepEqual(
     [...latencies(new MessageIndex(unfinished), "last-delivery")],
     [40],
-    "no less is wanted of nobody",
+    "if no process finished, all must have delivered the message",
   );
 });
 

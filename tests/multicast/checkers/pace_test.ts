@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { Journal } from "../../../src/history/journal.ts";
 import { checkPace } from "../../../src/multicast/checkers/pace.ts";
 
-/** A run in which process 1 delivers a message of process 0 after `tookMs`. */
-function runWith(tookMs: number) {
+/** A run in which process 1 delivers a message of process 0 after `latencyMs`. */
+function runWithLatency(latencyMs: number) {
   const sender = new Journal(0);
   const receiver = new Journal(1);
   sender.multicast(1, NaN, 1000, 10);
-  receiver.deliver(0, 1, NaN, 1000 + tookMs);
+  receiver.deliver(0, 1, NaN, 1000 + latencyMs);
   return {
     processes: 2,
     journals: new Map([[0, sender], [1, receiver]]),
@@ -15,14 +15,14 @@ function runWith(tookMs: number) {
   };
 }
 
-const CALM = { calms: [{ from: 0, to: 10_000 }], longestMs: 2000, startMs: 2000, endMs: 2000 };
+const BOUNDS = { calms: [{ from: 0, to: 10_000 }], longestMs: 2000, startMs: 2000, endMs: 2000 };
 
-Deno.test("a delivery is late only if nothing went wrong for long enough", () => {
-  assert.equal(checkPace(runWith(2000), CALM, true), null);
-  const late = checkPace(runWith(2500), CALM, true)!;
+Deno.test("a delivery is late only after a long enough fault-free period", () => {
+  assert.equal(checkPace(runWithLatency(2000), BOUNDS, true), null);
+  const late = checkPace(runWithLatency(2500), BOUNDS, true)!;
   assert.match(late.sentence, /^process 1 delivered 0:1 2\.5 s after/);
   assert.deepEqual(late.sightings, [{ process: 1, position: 0, message: "0:1" }]);
-  const interrupted = { ...CALM, calms: [{ from: 0, to: 2500 }, { from: 2600, to: 9000 }] };
-  assert.equal(checkPace(runWith(2500), interrupted, true), null);
-  assert.equal(checkPace(runWith(2500), CALM, false), null, "nothing has to be delivered");
+  const interrupted = { ...BOUNDS, calms: [{ from: 0, to: 2500 }, { from: 2600, to: 9000 }] };
+  assert.equal(checkPace(runWithLatency(2500), interrupted, true), null);
+  assert.equal(checkPace(runWithLatency(2500), BOUNDS, false), null, "nothing has to be delivered");
 });

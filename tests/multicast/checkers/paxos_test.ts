@@ -27,10 +27,10 @@ function prepare(
   voter: number,
   accepted: Accepted | null = null,
 ): BallotEvent[] {
-  const holdings = { held: [], time: 0, unheard: [], hasState: true };
+  const frozenState = { held: [], time: 0, unheard: [], hasState: true };
   return [
     ...send(coordinator, { type: "freeze", ballot }, voter),
-    ...send(voter, { type: "frozen", ballot, accepted, ...holdings }, coordinator),
+    ...send(voter, { type: "frozen", ballot, accepted, ...frozenState }, coordinator),
   ];
 }
 
@@ -58,8 +58,8 @@ Deno.test("a decision needs a quorum of accepts for one ballot, and may be passe
   assert.equal(check(CHOSEN, decide(0, X, 2), decide(2, X)), "holds");
   assert.match(check(CHOSEN, decide(2, X)), /^process 2, ending view 1, decided .* no quorum/);
   assert.match(check(prepare(1, 0, 1), propose(1, 0, X), decide(0, X)), /no quorum/);
-  const again = [...prepare(2, 0, 1, ACCEPTED), ...propose(2, 0, Y)];
-  assert.match(check(CHOSEN, again, decide(0, Y)), /no quorum/);
+  const retry = [...prepare(2, 0, 1, ACCEPTED), ...propose(2, 0, Y)];
+  assert.match(check(CHOSEN, retry, decide(0, Y)), /no quorum/);
 });
 
 Deno.test("a view has one decision, and a ballot one coordinator and one value", () => {
@@ -73,7 +73,7 @@ Deno.test("a proposal needs a quorum of promises for its own ballot", () => {
   assert.match(check(prepare(1, 0, 1), propose(2, 0, X)), /only the promises of process 0$/);
 });
 
-Deno.test("a minority is a quorum only if all others have ended", () => {
+Deno.test("a minority is a quorum only if all others have exited", () => {
   const ended = (id: number): BallotEvent[] => [{ kind: "ended", member: MEMBERS[id]! }];
   assert.equal(check(ended(1), ended(2), propose(1, 0, X), decide(0, X)), "holds");
   assert.match(check(ended(1), propose(1, 0, X)), /only the promises/);

@@ -13,31 +13,35 @@ const PROCESSES = 4;
 const LAST = PROCESSES - 1;
 
 /** Changes the deliveries of one process; each position keeps its times. */
-function change(actions: Action[][], process: number, edit: (log: Action[]) => Action[]): void {
-  const own = actions[process]!;
-  const places = [...own.keys()].filter((i) => own[i]!.kind === "deliver");
-  const edited = edit(places.map((i) => own[i]!));
-  const last = own[places.at(-1)!]!;
-  places.forEach((place, k) => {
-    const { time, at } = own[place]!;
-    if (k < edited.length) own[place] = { ...edited[k]!, time, at };
+function editDeliveries(
+  actions: Action[][],
+  process: number,
+  edit: (log: Action[]) => Action[],
+): void {
+  const processActions = actions[process]!;
+  const indexes = [...processActions.keys()].filter((i) => processActions[i]!.kind === "deliver");
+  const edited = edit(indexes.map((i) => processActions[i]!));
+  const last = processActions[indexes.at(-1)!]!;
+  indexes.forEach((index, k) => {
+    const { time, at } = processActions[index]!;
+    if (k < edited.length) processActions[index] = { ...edited[k]!, time, at };
   });
-  for (const extra of edited.slice(places.length)) {
-    own.push({ ...extra, time: last.time, at: last.at });
+  for (const extra of edited.slice(indexes.length)) {
+    processActions.push({ ...extra, time: last.time, at: last.at });
   }
-  const dropped = new Set(places.slice(edited.length));
-  actions[process] = own.filter((_, i) => !dropped.has(i));
+  const dropped = new Set(indexes.slice(edited.length));
+  actions[process] = processActions.filter((_, i) => !dropped.has(i));
 }
 
-/** Takes one delivery of one process away. */
-function lose(actions: Action[][], process: number, position: number): void {
-  const own = actions[process]!;
-  const places = [...own.keys()].filter((i) => own[i]!.kind === "deliver");
-  own.splice(places[position]!, 1);
+/** Removes one delivery of one process. */
+function dropDelivery(actions: Action[][], process: number, position: number): void {
+  const processActions = actions[process]!;
+  const indexes = [...processActions.keys()].filter((i) => processActions[i]!.kind === "deliver");
+  processActions.splice(indexes[position]!, 1);
 }
 
-/** The broken properties, each with a proof. */
-function broken(run: Run): Property[] {
+/** Returns the violated properties, and validates each witness. */
+function violatedProperties(run: Run): Property[] {
   const { verdicts } = checkRun(run);
   return PROPERTIES.filter((property) => {
     const { witness } = verdicts[property];
@@ -46,11 +50,11 @@ function broken(run: Run): Property[] {
   });
 }
 
-function sentence(verdict: Verdict): string | undefined {
+function explanation(verdict: Verdict): string | undefined {
   return verdict.witness?.sentence ?? verdict.reason ?? undefined;
 }
 
-Deno.test("a clean run in total order keeps every property, and every measure of disorder is 0", () => {
+Deno.test("a clean run in total order satisfies every property, and every measure of disorder is 0", () => {
   const run = runOfActions(cleanRun());
   const { verdicts, measures } = checkRun(run);
   for (const property of PROPERTIES) assert.equal(verdicts[property].outcome, "holds", property);
@@ -71,24 +75,24 @@ for (const position of [0, 17, 38]) {
   for (let process = 0; process < PROCESSES; process++) {
     Deno.test(`two deliveries swapped at ${position} of process ${process} break total order`, () => {
       const actions = cleanRun();
-      change(actions, process, (log) => {
+      editDeliveries(actions, process, (log) => {
         return log.toSpliced(position, 2, log[position + 1]!, log[position]!);
       });
       const run = runOfActions(actions);
-      const found = broken(run);
+      const found = violatedProperties(run);
       assert.ok(found.includes("total") && found.includes("prefix"), found.join());
       assert.ok(!found.includes("agreement") && !found.includes("integrity"), found.join());
       const { roundsOutOfOrder, inversions, moved, lost } = checkRun(run).measures;
-      // If process 0 is the odd one, the three others have each moved against it.
+      // Process 0 is the reference log. If it has the swap, all three others differ from it.
       const others = process === 0 ? LAST : 1;
       assert.deepEqual([roundsOutOfOrder, inversions, moved, lost], [2, others, others, 0]);
     });
 
     Deno.test(`a message lost at ${position} of process ${process} breaks agreement, not order`, () => {
       const actions = cleanRun();
-      lose(actions, process, position);
+      dropDelivery(actions, process, position);
       const run = runOfActions(actions);
-      const found = broken(run);
+      const found = violatedProperties(run);
       assert.ok(found.includes("agreement") && found.includes("prefix"), found.join());
       // Position 38 holds the last message of its sender: no later one shows the gap.
       assert.equal(found.includes("fifo"), position < 38);
@@ -99,9 +103,9 @@ for (const position of [0, 17, 38]) {
 
     Deno.test(`a message delivered twice at ${position} of process ${process} breaks integrity`, () => {
       const actions = cleanRun();
-      change(actions, process, (log) => log.toSpliced(position + 1, 0, log[position]!));
+      editDeliveries(actions, process, (log) => log.toSpliced(position + 1, 0, log[position]!));
       const run = runOfActions(actions);
-      assert.deepEqual(broken(run), ["integrity", "prefix"]);
+      assert.deepEqual(violatedProperties(run), ["integrity", "prefix"]);
       assert.equal(checkRun(run).measures.duplicated, 1);
     });
   }
@@ -109,21 +113,21 @@ for (const position of [0, 17, 38]) {
 
 Deno.test("only the last process diverges, only in its last two deliveries", () => {
   const actions = cleanRun();
-  change(actions, LAST, (log) => [...log.slice(0, -2), log.at(-1)!, log.at(-2)!]);
+  editDeliveries(actions, LAST, (log) => [...log.slice(0, -2), log.at(-1)!, log.at(-2)!]);
   const { verdicts } = checkRun(runOfActions(actions));
   assert.match(
-    sentence(verdicts.total)!,
+    explanation(verdicts.total)!,
     /^process 0 delivered .*, but process 3 delivered \S+ first$/,
   );
-  assert.equal(sentence(verdicts.prefix)!.slice(0, 14), "delivery 39 is");
+  assert.equal(explanation(verdicts.prefix)!.slice(0, 14), "delivery 39 is");
 });
 
 Deno.test("logs of different lengths are a loss, and no disorder", () => {
   const actions = cleanRun();
-  change(actions, 1, (log) => log.slice(0, 25));
-  change(actions, LAST, (log) => log.slice(0, 39));
+  editDeliveries(actions, 1, (log) => log.slice(0, 25));
+  editDeliveries(actions, LAST, (log) => log.slice(0, 39));
   const run = runOfActions(actions);
-  const found = broken(run);
+  const found = violatedProperties(run);
   assert.ok(found.includes("agreement"));
   for (const property of ["total", "prefix", "fifo", "causal"] as const) {
     assert.ok(!found.includes(property), property);
@@ -132,17 +136,17 @@ Deno.test("logs of different lengths are a loss, and no disorder", () => {
   assert.deepEqual([rounds, roundsOutOfOrder, lost], [40, 15, 16]);
 });
 
-Deno.test("an empty log of a process that came to its end breaks agreement", () => {
+Deno.test("an empty log of a finished process violates agreement", () => {
   const actions = cleanRun();
   actions[2] = [];
-  assert.ok(broken(runOfActions(actions)).includes("agreement"));
+  assert.ok(violatedProperties(runOfActions(actions)).includes("agreement"));
 });
 
 Deno.test("the cycle p: 1 2, q: 2 3, r: 3 1 passes every pair and is found", () => {
   const run = runOf(["m1 0:1 1:1", "m1 1:1 2:1", "m1 2:1 0:1"]);
   const { verdicts } = checkRun(run);
   assert.equal(
-    sentence(verdicts.total),
+    explanation(verdicts.total),
     "process 0 delivered 0:1 before 1:1, process 1 delivered 1:1 before 2:1, " +
       "process 2 delivered 2:1 before 0:1",
   );
@@ -169,34 +173,38 @@ Deno.test("messages that only wait behind a cycle are not part of the witness", 
   assertProof(run, witness!);
 });
 
-Deno.test("the witness of an opposite pair reads as promised", () => {
+Deno.test("the witness of an opposite pair names both processes and both messages", () => {
   const run = runOf(["m1 0:1 1:1", "m1 1:1 0:1"]);
   assert.equal(
-    sentence(checkRun(run).verdicts.total),
+    explanation(checkRun(run).verdicts.total),
     "process 0 delivered 0:1 before 1:1, but process 1 delivered 1:1 first",
   );
 });
 
 Deno.test("sorting at the end looks ordered, but the clock shows it", () => {
   const actions = cleanRun();
-  // Each process delivers as it hears, and puts its log in order afterwards.
-  for (const [process, own] of actions.entries()) {
-    const heard = own.filter(({ kind }) => kind !== "deliver");
-    const log = heard.map((action): Action => ({ ...action, kind: "deliver" }));
+  // Each process delivers on arrival, and sorts its log afterwards.
+  for (const [process, processActions] of actions.entries()) {
+    const nonDeliveries = processActions.filter(({ kind }) => kind !== "deliver");
+    const log = nonDeliveries.map((action): Action => ({ ...action, kind: "deliver" }));
     const arrival = log.toReversed(); // What arrived last was sorted to the front.
     const sorted = log.map((action, i) => ({ ...action, time: arrival[i]!.time }));
-    actions[process] = [...heard, ...sorted];
+    actions[process] = [...nonDeliveries, ...sorted];
   }
-  const found = broken(runOfActions(actions));
+  const found = violatedProperties(runOfActions(actions));
   assert.deepEqual(found, ["clock"]);
 });
 
 Deno.test("sorted by sender at the end: total and FIFO order hold, causal order does not", () => {
   const actions = cleanRun();
   for (const process of actions.keys()) {
-    change(actions, process, (log) => log.toSorted((a, b) => a.sender - b.sender || a.seq - b.seq));
+    editDeliveries(
+      actions,
+      process,
+      (log) => log.toSorted((a, b) => a.sender - b.sender || a.seq - b.seq),
+    );
   }
-  const found = broken(runOfActions(actions));
+  const found = violatedProperties(runOfActions(actions));
   assert.ok(found.includes("causal"), found.join());
   assert.ok(!found.includes("total") && !found.includes("fifo"), found.join());
 });
@@ -207,24 +215,24 @@ Deno.test("FIFO distinguishes a gap from a late arrival", () => {
   const lateVerdict = checkRun(late).verdicts.fifo;
   const gapVerdict = checkRun(gap).verdicts.fifo;
   const earlier = "which process 0 multicast earlier";
-  assert.equal(sentence(lateVerdict), `process 1 delivered 0:3 before 0:2, ${earlier}`);
-  assert.equal(sentence(gapVerdict), `process 1 delivered 0:3 but never 0:2, ${earlier}`);
+  assert.equal(explanation(lateVerdict), `process 1 delivered 0:3 before 0:2, ${earlier}`);
+  assert.equal(explanation(gapVerdict), `process 1 delivered 0:3 but never 0:2, ${earlier}`);
   assertProof(late, lateVerdict.witness!);
   assertProof(gap, gapVerdict.witness!);
 });
 
 Deno.test("causal order is broken where an answer is delivered before its question", () => {
   const run = runOf(["m1 0:1 1:1", "0:1 m1 1:1", "1:1 0:1"]);
-  assert.deepEqual(broken(run), ["causal", "total", "prefix"]);
+  assert.deepEqual(violatedProperties(run), ["causal", "total", "prefix"]);
   assert.equal(
-    sentence(checkRun(run).verdicts.causal),
+    explanation(checkRun(run).verdicts.causal),
     "process 2 delivered 1:1 before 0:1, which process 1 had delivered before it multicast 1:1",
   );
 });
 
 Deno.test("an answer without its question breaks causal order and no FIFO order", () => {
   const run = runOf(["m1 0:1 1:1", "0:1 m1 1:1", "1:1"]);
-  assert.deepEqual(broken(run), ["agreement", "causal", "prefix"]);
+  assert.deepEqual(violatedProperties(run), ["agreement", "causal", "prefix"]);
 });
 
 Deno.test("a sender's journal defines its multicast order, even against the numbers", () => {
@@ -232,7 +240,7 @@ Deno.test("a sender's journal defines its multicast order, even against the numb
     const { fifo, causal } = checkRun(runOf(["m2 m1", deliveries!], [0])).verdicts;
     assert.deepEqual([fifo.outcome, causal.outcome], ["violated", "violated"]);
     assert.equal(
-      sentence(fifo),
+      explanation(fifo),
       `process 1 delivered 0:1 ${fault} 0:2, which process 0 multicast earlier`,
     );
   }
@@ -251,25 +259,25 @@ Deno.test("a message that was never multicast violates integrity, whichever send
     runOf(["m1 0:1", "0:1 7:1"]),
   ];
   assert.equal(
-    sentence(checkRun(known).verdicts.integrity),
+    explanation(checkRun(known).verdicts.integrity),
     "process 1 delivered 0:2, which process 0 never multicast",
   );
   assert.equal(
-    sentence(checkRun(unknown).verdicts.integrity),
+    explanation(checkRun(unknown).verdicts.integrity),
     "process 1 delivered 7:1, but the group has no process 7",
   );
 });
 
 Deno.test("a message that its sender delivers before it multicasts it breaks integrity", () => {
   const run = runOf(["m1 0:1 0:2 m2", "0:1 0:2"]);
-  assert.deepEqual(broken(run), ["integrity"]);
+  assert.deepEqual(violatedProperties(run), ["integrity"]);
 });
 
 Deno.test("a sender that forgets its own message breaks validity", () => {
   const run = runOf(["m1", "m1 1:1"]);
-  assert.deepEqual(broken(run), ["validity", "agreement"]);
+  assert.deepEqual(violatedProperties(run), ["validity", "agreement"]);
   assert.equal(
-    sentence(checkRun(run).verdicts.validity),
+    explanation(checkRun(run).verdicts.validity),
     "process 0 multicast 0:1 and never delivered it",
   );
 });
@@ -277,7 +285,7 @@ Deno.test("a sender that forgets its own message breaks validity", () => {
 Deno.test("a crashed process's deliveries bind the others, but its missing ones don't", () => {
   const delivered = runOf(["m1 0:1", "", "r0:1"], [0]);
   assert.equal(
-    sentence(checkRun(delivered).verdicts.agreement),
+    explanation(checkRun(delivered).verdicts.agreement),
     "process 0 delivered 0:1, but process 1 never did",
   );
   const silent = checkRun(runOf(["m1 0:1", "0:1", null])).verdicts;
@@ -286,7 +294,7 @@ Deno.test("a crashed process's deliveries bind the others, but its missing ones 
   assert.equal(silent.total.outcome, "inconclusive", "it may have delivered them in another order");
 });
 
-Deno.test("a missing sender's messages are not said to be invented", () => {
+Deno.test("messages from a sender without a log aren't reported as never multicast", () => {
   const { verdicts } = checkRun(runOf([null, "0:1", "0:1"]));
   for (const property of PROPERTIES) {
     assert.equal(verdicts[property].outcome, "inconclusive", property);
@@ -294,8 +302,8 @@ Deno.test("a missing sender's messages are not said to be invented", () => {
 });
 
 Deno.test("a truncated log proves what it has, and rules nothing out", () => {
-  const begun = { ...runOf(["m1 m2 0:1 0:2", "0:1"], [1]), cut: new Set([1]) };
-  const { verdicts } = checkRun(begun);
+  const truncated = { ...runOf(["m1 m2 0:1 0:2", "0:1"], [1]), cut: new Set([1]) };
+  const { verdicts } = checkRun(truncated);
   for (const property of promised("lamport")) {
     assert.equal(verdicts[property].outcome, "inconclusive", property);
   }
@@ -305,11 +313,11 @@ Deno.test("a truncated log proves what it has, and rules nothing out", () => {
 });
 
 Deno.test("numbers may start at 0 and skip some, if the sender's log says so", () => {
-  const noted = runOf(["m0 m3 m4 0:0 0:3 0:4 1:1", "m1 0:0 0:3 0:4 1:1"]);
-  assert.equal(checkRun(noted).verdicts.fifo.outcome, "holds");
+  const logged = runOf(["m0 m3 m4 0:0 0:3 0:4 1:1", "m1 0:0 0:3 0:4 1:1"]);
+  assert.equal(checkRun(logged).verdicts.fifo.outcome, "holds");
   const skipped = runOf(["m0 m3 m4 0:0 0:3 0:4", "0:0 0:4"]);
   assert.equal(
-    sentence(checkRun(skipped).verdicts.fifo),
+    explanation(checkRun(skipped).verdicts.fifo),
     "process 1 delivered 0:4 but never 0:3, which process 0 multicast earlier",
   );
 });
@@ -318,23 +326,23 @@ Deno.test("if only deliveries are logged, a message that no process delivered is
   assert.equal(checkRun(runOf(["0:1 0:2", "0:1 0:2"])).verdicts.fifo.outcome, "holds");
   assert.equal(checkRun(runOf(["0:0 0:1", "0:0 0:1"])).verdicts.fifo.outcome, "holds");
   assert.equal(
-    sentence(checkRun(runOf(["0:3 0:7", "0:3 0:7"])).verdicts.fifo),
+    explanation(checkRun(runOf(["0:3 0:7", "0:3 0:7"])).verdicts.fifo),
     "nobody delivered 0:1, and no log says whether process 0 multicast it",
   );
   assert.equal(checkRun(runOf(["0:1 0:2", "0:2"])).verdicts.fifo.outcome, "violated");
 });
 
-Deno.test("a hole in a damaged journal is not a violation, a late delivery is", () => {
+Deno.test("a gap in a damaged journal is not a violation, but a late delivery is", () => {
   const damaged = new Set([1]);
-  const { verdicts: hole, measures } = checkRun(
+  const { verdicts: gapVerdicts, measures } = checkRun(
     runOf(["m1 m2 0:1 0:2", "0:2"]),
     { damaged },
   );
   const { compared, roundsOutOfOrder, lost } = measures;
   assert.deepEqual([compared, roundsOutOfOrder, lost], [1, 0, 0], "nor is it a loss");
-  const outcomes = PROPERTIES.filter((property) => hole[property].outcome === "violated");
+  const outcomes = PROPERTIES.filter((property) => gapVerdicts[property].outcome === "violated");
   assert.deepEqual(outcomes, []);
-  assert.equal(hole.fifo.outcome, "inconclusive");
+  assert.equal(gapVerdicts.fifo.outcome, "inconclusive");
   const late = checkRun(runOf(["m1 m2 0:1 0:2", "0:2 0:1"]), { damaged }).verdicts;
   assert.equal(late.fifo.outcome, "violated");
 });
@@ -360,7 +368,7 @@ Deno.test(
     for (const [expected, scripts] of cases) {
       const run = runOf(scripts);
       const { clock } = checkRun(run).verdicts;
-      assert.equal(sentence(clock), expected);
+      assert.equal(explanation(clock), expected);
       assertProof(run, clock.witness!);
     }
   },
@@ -373,7 +381,7 @@ Deno.test("deliveries do not tick the clock", () => {
 
 Deno.test("without a clock the clock condition is inconclusive", () => {
   assert.equal(
-    sentence(checkRun(runOf(["m1 d0:1"])).verdicts.clock),
+    explanation(checkRun(runOf(["m1 d0:1"])).verdicts.clock),
     "no log records a logical clock",
   );
 });
@@ -391,7 +399,7 @@ Deno.test("a single process satisfies every property, and an empty run proves no
   }
 });
 
-Deno.test("a run without messages keeps all that was promised", () => {
+Deno.test("a run without messages satisfies all required properties", () => {
   const { verdicts } = checkRun(runOf(["", "", ""]));
   for (const property of promised("lamport")) assert.equal(verdicts[property].outcome, "holds");
 });
@@ -407,13 +415,13 @@ Deno.test("sequence numbers of four billion cost no memory and hide nothing", ()
   assert.equal(verdicts.total.outcome, "holds");
 });
 
-Deno.test("firstBroken is the first promised property that is violated", () => {
-  const judgement = checkRun(runOf(["m1 0:1 1:1", "m1 1:1 0:1"]));
-  assert.equal(firstBroken(promised("lamport"), judgement)?.property, "total");
-  assert.equal(firstBroken(promised("fifo"), judgement), null);
+Deno.test("the first violated verdict is chosen among the required properties", () => {
+  const result = checkRun(runOf(["m1 0:1 1:1", "m1 1:1 0:1"]));
+  assert.equal(firstBroken(promised("lamport"), result)?.property, "total");
+  assert.equal(firstBroken(promised("fifo"), result), null);
 });
 
-Deno.test("an order that does not exist promises nothing and says so", () => {
+Deno.test("an unknown order is rejected", () => {
   assert.throws(() => promised("fastest"), {
     name: "RangeError",
     message: 'There is no order "fastest"; there are none, fifo, causal, lamport, sequencer',

@@ -6,7 +6,7 @@ import { describeSample, samples } from "./random_runs.ts";
 import { DELIVERY_PROPERTIES, REFERENCE, referenceMeasures, ReferenceRun } from "./reference.ts";
 import { assertProof } from "./witness.ts";
 
-Deno.test("each property is checked as its definition says, and its witness is a proof", () => {
+Deno.test("each checker matches its reference definition, and its witness is valid", () => {
   fc.assert(
     fc.property(samples, (sample) => {
       const { run, damaged } = sample;
@@ -23,7 +23,6 @@ Deno.test("each property is checked as its definition says, and its witness is a
         assert.equal(verdict.reason !== null, verdict.outcome === "inconclusive");
         if (verdict.witness !== null) assertProof(run, verdict.witness, damaged);
       }
-      // Counted by hand.
       assert.deepEqual(measures, referenceMeasures(reference));
     }),
     { numRuns: effort(800) },

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { Run } from "../../../src/history/run.ts";
 import { type Action, actionsOf, cleanActions, runOfActions } from "./script.ts";
 
-/** A run, and which of its journals are said to be damaged. */
+/** A run, and which of its journals are marked as damaged. */
 export interface Sample {
   run: Run;
   damaged: Set<number>;
@@ -24,7 +24,7 @@ const FAULTS = [
   "mirror",
 ] as const;
 
-/** A fault in a run. `process` and `place` select where. */
+/** A fault in a run. `process` and `position` select where. */
 export interface Fault {
   kind: typeof FAULTS[number];
   process: number;
@@ -37,9 +37,11 @@ const faults: fc.Arbitrary<Fault[]> = fc.array(
 );
 
 /** Plants one fault, if the run has anything to break. */
-export function plant(actions: Action[][], { kind, process, place }: Fault): void {
-  const own = actions[process % actions.length]!;
-  const deliveries = [...own.keys()].filter((i) => own[i]!.kind === "deliver");
+export function plant(actions: Action[][], { kind, process, place: position }: Fault): void {
+  const processActions = actions[process % actions.length]!;
+  const deliveries = [...processActions.keys()].filter((i) =>
+    processActions[i]!.kind === "deliver"
+  );
   if (kind === "no clocks") {
     for (const action of actions.flat()) action.time = NaN;
     return;
@@ -49,42 +51,48 @@ export function plant(actions: Action[][], { kind, process, place }: Fault): voi
     return;
   }
   if (deliveries.length === 0) return;
-  const i = deliveries[place % deliveries.length]!;
-  const next = deliveries[(place + 1) % deliveries.length]!;
-  const action = own[i]!;
+  const i = deliveries[position % deliveries.length]!;
+  const next = deliveries[(position + 1) % deliveries.length]!;
+  const action = processActions[i]!;
   switch (kind) {
     case "lose":
-      return void own.splice(i, 1);
+      return void processActions.splice(i, 1);
     case "repeat":
-      return void own.splice(next, 0, { ...action, time: own[next]!.time });
-    case "swap": // The messages change places; each position keeps its time.
-      [own[i], own[next]] = [
-        { ...own[next]!, time: action.time, at: action.at },
-        { ...action, time: own[next]!.time, at: own[next]!.at },
+      return void processActions.splice(next, 0, { ...action, time: processActions[next]!.time });
+    case "swap": // The messages are swapped; each position keeps its time.
+      [processActions[i], processActions[next]] = [
+        { ...processActions[next]!, time: action.time, at: action.at },
+        { ...action, time: processActions[next]!.time, at: processActions[next]!.at },
       ];
       return;
     case "forge":
-      return void own.splice(i, 0, { ...action, sender: place % 6, seq: 1 + place % 9 });
+      return void processActions.splice(i, 0, {
+        ...action,
+        sender: position % 6,
+        seq: 1 + position % 9,
+      });
     case "forget": { // A multicast is missing from the log.
-      const multicast = own.findIndex((other) => other.kind === "multicast");
-      if (multicast >= 0) own.splice(multicast, 1);
+      const multicast = processActions.findIndex((other) => other.kind === "multicast");
+      if (multicast >= 0) processActions.splice(multicast, 1);
       return;
     }
     case "misname":
-      return void (own[i] = { ...action, seq: 97 - place % 3 });
+      return void (processActions[i] = { ...action, seq: 97 - position % 3 });
     case "stop clock":
-      return void (own[place % own.length]!.time = 1);
+      return void (processActions[position % processActions.length]!.time = 1);
     case "cut":
-      return void own.splice(i);
+      return void processActions.splice(i);
     case "mirror": { // Everything is delivered in the opposite order.
-      const messages = deliveries.map((j) => own[j]!).reverse();
-      deliveries.forEach((j, k) => own[j] = { ...messages[k]!, time: own[j]!.time });
+      const messages = deliveries.map((j) => processActions[j]!).reverse();
+      deliveries.forEach((j, k) =>
+        processActions[j] = { ...messages[k]!, time: processActions[j]!.time }
+      );
       return;
     }
   }
 }
 
-const broken: fc.Arbitrary<Action[][]> = fc.integer({ min: 1, max: 4 }).chain((processes) =>
+const faultyRuns: fc.Arbitrary<Action[][]> = fc.integer({ min: 1, max: 4 }).chain((processes) =>
   fc.tuple(
     fc.array(fc.nat(processes - 1), { maxLength: 8 }),
     fc.array(fc.nat(3), { minLength: processes, maxLength: processes }),
@@ -114,14 +122,16 @@ const noise: fc.Arbitrary<Action[][]> = fc.array(
   ),
   { minLength: 1, maxLength: 4 },
 ).map((actions) =>
-  actions.map((own, process) =>
-    own.map((action) =>
+  actions.map((processActions, process) =>
+    processActions.map((action) =>
       (action.kind === "multicast" ? { ...action, sender: process } : action) as Action
     )
   )
 );
 
-/** Deliveries of a few messages in any order, without multicasts: for the orders. */
+/**
+ * Deliveries of a few messages in any order, without multicasts. These exercise the order checkers.
+ */
 const shuffles: fc.Arbitrary<Action[][]> = fc.array(
   fc.shuffledSubarray([1, 2, 3], { minLength: 2, maxLength: 2 }),
   { minLength: 3, maxLength: 4 },
@@ -131,56 +141,64 @@ const shuffles: fc.Arbitrary<Action[][]> = fc.array(
   )
 );
 
-const anywhere = fc.oneof(
+const processSubsets = fc.oneof(
   { weight: 3, arbitrary: fc.constant<number[]>([]) },
   { weight: 1, arbitrary: fc.array(fc.nat(3), { maxLength: 2 }) },
 );
 
 /** Runs of all kinds, with journals missing, incomplete and damaged. */
 export const samples: fc.Arbitrary<Sample> = fc.record({
-  actions: fc.oneof({ weight: 3, arbitrary: broken }, noise, shuffles),
-  missing: anywhere,
-  incomplete: anywhere,
-  damaged: anywhere,
+  actions: fc.oneof({ weight: 3, arbitrary: faultyRuns }, noise, shuffles),
+  missing: processSubsets,
+  incomplete: processSubsets,
+  damaged: processSubsets,
   isCut: fc.boolean(),
 }).map(({ actions, missing, incomplete, damaged, isCut }) => {
-  const logs = actions.map((own, process) => missing.includes(process) ? null : own);
+  const logs = actions.map((processActions, process) =>
+    missing.includes(process) ? null : processActions
+  );
   const run = runOfActions(logs, incomplete);
   const cut = isCut && incomplete.length > 0 ? { cut: new Set(incomplete) } : {};
   return { run: { ...run, ...cut }, damaged: new Set(damaged) };
 });
 
-/** Faults that happen, rather than faults of a log. */
-const HAPPEN: readonly Fault["kind"][] = [
-  ...["lose", "repeat", "swap", "forge", "misname", "cut", "mirror"] as const,
+/** Faults in the processes' behaviour, as opposed to faults in their logs. */
+const PROCESS_FAULTS: readonly Fault["kind"][] = [
+  "lose",
+  "repeat",
+  "swap",
+  "forge",
+  "misname",
+  "cut",
+  "mirror",
 ];
 
-/** Whole runs as they really happened, some with processes that crashed. */
+/** Runs with accurate logs, some with processes that crashed. */
 export const happenings: fc.Arbitrary<Run> = fc.tuple(
   fc.integer({ min: 1, max: 4 }),
   fc.array(fc.nat(3), { minLength: 1, maxLength: 8 }),
   faults,
-  anywhere,
+  processSubsets,
 ).map(([processes, senders, faults, crashed]) => {
   const actions = cleanActions(
     senders.map((sender) => sender % processes),
     Array.from({ length: processes }, (_, process) => process),
   );
-  for (const fault of faults) if (HAPPEN.includes(fault.kind)) plant(actions, fault);
+  for (const fault of faults) if (PROCESS_FAULTS.includes(fault.kind)) plant(actions, fault);
   return runOfActions(actions, crashed.filter((process) => process < processes));
 });
 
-/** A sample as a counterexample should be printed. */
+/** Formats a sample as a counterexample. */
 export function describeSample({ run, damaged }: Sample): string {
   const lines = [
     `${run.processes} processes, incomplete ${[...run.incomplete]}, ` +
     `damaged ${[...damaged]}`,
   ];
   for (const [process, journal] of run.journals) {
-    const words = actionsOf(journal).map(({ kind, sender, seq, time }) =>
+    const tokens = actionsOf(journal).map(({ kind, sender, seq, time }) =>
       `${kind[0]}${sender}:${seq}@${time}`
     );
-    lines.push(`${process}: ${words.join(" ")}`);
+    lines.push(`${process}: ${tokens.join(" ")}`);
   }
   return lines.join("\n");
 }

@@ -14,8 +14,7 @@ import { type Action, actionsOf } from "./script.ts";
 /** A property of deliveries alone. */
 export type DeliveryProperty = Exclude<Property, "views">;
 
-/** All of them, in reporting order. */
-export const DELIVERY_PROPERTIES = PROPERTIES.filter((each) => each !== "views");
+export const DELIVERY_PROPERTIES = PROPERTIES.filter((property) => property !== "views");
 
 /** A run as plain lists. */
 export class ReferenceRun {
@@ -66,13 +65,13 @@ export class ReferenceRun {
     return [...new Set(this.present.flatMap((process) => this.log(process)))];
   }
 
-  /** What was multicast, as far as any log shows it. */
+  /** The messages that were multicast, as far as any log shows. */
   get multicast(): string[] {
-    const noted = this.present.flatMap((process) => this.of(process, "multicast"));
-    return [...new Set([...noted, ...this.delivered.filter((m) => !this.neverMulticast(m))])];
+    const logged = this.present.flatMap((process) => this.of(process, "multicast"));
+    return [...new Set([...logged, ...this.delivered.filter((m) => !this.neverMulticast(m))])];
   }
 
-  /** Do the logs show all that happened until each process ended? */
+  /** Whether the logs show everything that happened until each process stopped. */
   get isWhole(): boolean {
     return this.present.length >= this.processes &&
       this.present.every((process) => !this.damaged.has(process) && !this.cut.has(process));
@@ -83,18 +82,18 @@ export class ReferenceRun {
    * them, and then by their numbers, up to the first that may be missing.
    */
   sequenceOf(sender: number): string[] {
-    const own = this.multicast.filter((m) => senderOf(m) === sender);
-    const noted = this.anyNoted ? [...new Set(this.of(sender, "multicast"))] : [];
-    const isNumbered = noted.every((m, i) => i === 0 || seqOf(m) > seqOf(noted[i - 1]!));
-    const sequence = this.damaged.has(sender) ? [] : noted;
+    const senderMessages = this.multicast.filter((m) => senderOf(m) === sender);
+    const logged = this.anyNoted ? [...new Set(this.of(sender, "multicast"))] : [];
+    const isNumbered = logged.every((m, i) => i === 0 || seqOf(m) > seqOf(logged[i - 1]!));
+    const sequence = this.damaged.has(sender) ? [] : logged;
     if (!isNumbered) return sequence;
     const first = this.multicast.some((m) => seqOf(m) === 0) ? 0 : 1;
     let next = sequence.length === 0 ? first : seqOf(sequence.at(-1)!) + 1;
-    for (; own.includes(`${sender}:${next}`); next++) sequence.push(`${sender}:${next}`);
+    for (; senderMessages.includes(`${sender}:${next}`); next++) sequence.push(`${sender}:${next}`);
     return sequence;
   }
 
-  /** Was something delivered whose place in its sender's sequence isn't certain? */
+  /** Whether a message was delivered whose position in its sender's sequence is uncertain. */
   get hasOpenSequence(): boolean {
     return this.multicast.some((m) =>
       this.delivered.includes(m) && !this.sequenceOf(senderOf(m)).includes(m)
@@ -114,8 +113,8 @@ function seqOf(message: string): number {
   return Number(message.split(":")[1]);
 }
 
-function verdict(violated: boolean, doubtful: boolean): Outcome {
-  return violated ? "violated" : doubtful ? "inconclusive" : "holds";
+function verdict(violated: boolean, isInconclusive: boolean): Outcome {
+  return violated ? "violated" : isInconclusive ? "inconclusive" : "holds";
 }
 
 /** Each property's verdict by its definition, applied to the logs as they are. */
@@ -139,31 +138,32 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
   },
 
   validity(run) {
-    const owing = run.present.filter((p) =>
+    const processesMissingOwn = run.present.filter((p) =>
       run.of(p, "multicast").some((m) => !run.log(p).includes(m))
     );
     return verdict(
-      owing.some((p) => run.complete.has(p)),
-      owing.length > 0 || run.present.length === 0 || run.present.length < run.processes ||
+      processesMissingOwn.some((p) => run.complete.has(p)),
+      processesMissingOwn.length > 0 || run.present.length === 0 ||
+        run.present.length < run.processes ||
         (!run.anyNoted && run.delivered.length > 0),
     );
   },
 
   agreement(run) {
     const allProcesses = Array.from({ length: run.processes }, (_, p) => p);
-    const lacking = run.delivered.flatMap((m) =>
+    const missingProcesses = run.delivered.flatMap((m) =>
       allProcesses.filter((p) => !run.log(p).includes(m))
     );
     return verdict(
-      lacking.some((p) => run.complete.has(p)),
-      lacking.length > 0 || run.present.length === 0,
+      missingProcesses.some((p) => run.complete.has(p)),
+      missingProcesses.length > 0 || run.present.length === 0,
     );
   },
 
   fifo(run) {
     const faults = run.present.flatMap((p) =>
       run.log(p).flatMap((m) =>
-        earlierOfSender(run, m).map((earlier) => judgeBefore(run, p, earlier, m))
+        earlierOfSender(run, m).map((earlier) => checkDeliveredBefore(run, p, earlier, m))
       )
     );
     return verdict(
@@ -178,8 +178,8 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
     const faults: Outcome[] = [];
     for (const p of run.present) {
       for (const m of run.log(p)) {
-        const dependencies = run.damaged.has(p) ? direct.get(m)! : reach(direct, m);
-        for (const d of dependencies) if (d !== m) faults.push(judgeBefore(run, p, d, m));
+        const dependencies = run.damaged.has(p) ? direct.get(m)! : reachableFrom(direct, m);
+        for (const d of dependencies) if (d !== m) faults.push(checkDeliveredBefore(run, p, d, m));
       }
     }
     return verdict(
@@ -196,22 +196,22 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
       log.forEach((m, i) => log.slice(i + 1).forEach((later) => after.get(m)!.add(later)));
     }
     return verdict(
-      run.delivered.some((m) => reach(after, m).has(m)),
+      run.delivered.some((m) => reachableFrom(after, m).has(m)),
       run.present.length === 0 || (run.present.length === 1 && run.processes > 1),
     );
   },
 
   prefix(run) {
-    const whole = run.present.filter((p) => !run.damaged.has(p));
-    const candidates = whole.length > 0 ? whole : run.present;
+    const intactLogs = run.present.filter((p) => !run.damaged.has(p));
+    const candidates = intactLogs.length > 0 ? intactLogs : run.present;
     const length = Math.max(...candidates.map((p) => run.log(p).length));
     const longest = candidates.map((p) => run.log(p)).find((log) => log.length === length) ?? [];
-    const strange = run.present.filter((p) =>
+    const diverging = run.present.filter((p) =>
       run.log(p).some((m, i) => i < longest.length && m !== longest[i])
     );
     return verdict(
-      whole.some((p) => strange.includes(p)),
-      strange.length > 0 || run.present.length === 0 ||
+      intactLogs.some((p) => diverging.includes(p)),
+      diverging.length > 0 || run.present.length === 0 ||
         (run.present.length === 1 && run.processes > 1),
     );
   },
@@ -243,16 +243,16 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
   },
 };
 
-/** What the logs prove about each property, whatever happened that they don't show. */
+/** The expected verdicts: `holds` becomes `inconclusive` if the logs don't show the whole run. */
 export const REFERENCE = Object.fromEntries(
-  Object.entries(DEFINITIONS).map(([property, judge]) => [property, (run: ReferenceRun) => {
-    const outcome = judge(run);
+  Object.entries(DEFINITIONS).map(([property, definition]) => [property, (run: ReferenceRun) => {
+    const outcome = definition(run);
     return outcome === "holds" && !run.isWhole ? "inconclusive" : outcome;
   }]),
 ) as Record<DeliveryProperty, (run: ReferenceRun) => Outcome>;
 
-/** Whether p delivered `earlier` before `m`, which it did deliver. */
-function judgeBefore(run: ReferenceRun, p: number, earlier: string, m: string): Outcome {
+/** Checks whether p delivered `earlier` before `m`. p must have delivered `m`. */
+function checkDeliveredBefore(run: ReferenceRun, p: number, earlier: string, m: string): Outcome {
   const log = run.log(p);
   if (!log.includes(earlier)) return run.damaged.has(p) ? "inconclusive" : "violated";
   return log.indexOf(earlier) < log.indexOf(m) ? "holds" : "violated";
@@ -265,8 +265,8 @@ export function earlierOfSender(run: ReferenceRun, message: string): string[] {
 }
 
 /**
- * What must come before a message: its sender's earlier messages, and what its sender multicast
- * and delivered before.
+ * Returns the messages that must precede a message: all that its sender multicast or delivered
+ * before it.
  */
 export function directDependencies(run: ReferenceRun, message: string): Set<string> {
   const actions = run.actions.get(senderOf(message)) ?? [];
@@ -281,7 +281,7 @@ function allMessages(run: ReferenceRun): string[] {
   return [...new Set(run.present.flatMap((p) => run.actions.get(p)!.map(nameOf)))];
 }
 
-function reach(edges: ReadonlyMap<string, ReadonlySet<string>>, from: string): Set<string> {
+function reachableFrom(edges: ReadonlyMap<string, ReadonlySet<string>>, from: string): Set<string> {
   const reached = new Set<string>();
   const open = [from];
   for (let m = open.pop(); m !== undefined; m = open.pop()) {
@@ -294,36 +294,36 @@ function reach(edges: ReadonlyMap<string, ReadonlySet<string>>, from: string): S
   return reached;
 }
 
-/** The measures, counted by hand. */
+/** Computes the measures by brute force. */
 export function referenceMeasures(run: ReferenceRun) {
   const logs = run.present.map((p) => run.log(p));
-  const whole = run.present.filter((p) => !run.damaged.has(p) && !run.cut.has(p)).map((p) =>
+  const intactLogs = run.present.filter((p) => !run.damaged.has(p) && !run.cut.has(p)).map((p) =>
     run.log(p)
   );
   const rounds = Math.max(0, ...logs.map((log) => log.length));
   let roundsOutOfOrder = 0;
   for (let i = 0; i < rounds; i++) {
-    if (new Set(whole.map((log) => log[i])).size > 1) roundsOutOfOrder++;
+    if (new Set(intactLogs.map((log) => log[i])).size > 1) roundsOutOfOrder++;
   }
   const { multicast } = run;
-  const lost = multicast.flatMap((m) => whole.filter((log) => !log.includes(m))).length;
+  const lost = multicast.flatMap((m) => intactLogs.filter((log) => !log.includes(m))).length;
   const open = run.present.filter((p) =>
     !run.damaged.has(p) && !run.cut.has(p) && !run.complete.has(p)
   ).map((p) => run.log(p));
   const pending = multicast.flatMap((m) => open.filter((log) => !log.includes(m))).length;
   const duplicated = logs.flatMap((log) => log.filter((m, i) => log.indexOf(m) < i)).length;
-  const plain = logs.map((log) => [...new Set(log)]);
-  const length = Math.max(0, ...plain.map((log) => log.length));
-  const reference = plain.find((log) => log.length === length) ?? [];
+  const deduplicated = logs.map((log) => [...new Set(log)]);
+  const length = Math.max(0, ...deduplicated.map((log) => log.length));
+  const reference = deduplicated.find((log) => log.length === length) ?? [];
   let moved = 0;
   let inversions = 0;
-  for (const log of plain) {
+  for (const log of deduplicated) {
     const common = log.filter((m) => reference.includes(m)).map((m) => reference.indexOf(m));
     moved += common.length - longestIncreasing(common);
     inversions += countPairs(common, (a, b) => a > b);
   }
   return {
-    compared: whole.length,
+    compared: intactLogs.length,
     messages: multicast.length,
     rounds,
     roundsOutOfOrder,
@@ -344,15 +344,15 @@ export function longestIncreasing(sequence: readonly number[]): number {
   return Math.max(0, ...ending);
 }
 
-/** How many pairs, in the order in which they stand, are like that. */
+/** Counts the ordered pairs of elements that satisfy the predicate. */
 export function countPairs(
   sequence: readonly number[],
-  wanted: (a: number, b: number) => boolean,
+  predicate: (a: number, b: number) => boolean,
 ): number {
-  return sequence.flatMap((a, i) => sequence.slice(i + 1).filter((b) => wanted(a, b))).length;
+  return sequence.flatMap((a, i) => sequence.slice(i + 1).filter((b) => predicate(a, b))).length;
 }
 
-/** How long each message took that has a latency, by the definition. */
+/** Computes the latencies directly from their definition. */
 export function referenceLatencies(run: Run, of: LatencyOf): Float64Array {
   const reference = new ReferenceRun(run);
   const { present, complete } = reference;
@@ -368,9 +368,9 @@ export function referenceLatencies(run: Run, of: LatencyOf): Float64Array {
       return [];
     }
     const receivers = of === "last-delivery" ? present : [sender];
-    const took = receivers.map((p) =>
+    const latenciesMs = receivers.map((p) =>
       timeOf(p, "deliver", message)! - timeOf(sender, "multicast", message)!
     ).filter((ms) => !Number.isNaN(ms));
-    return took.length === 0 ? [] : [Math.max(...took)];
+    return latenciesMs.length === 0 ? [] : [Math.max(...latenciesMs)];
   }));
 }

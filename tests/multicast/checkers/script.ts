@@ -1,9 +1,9 @@
 /**
- * Runs written down as scripts: what each process did, in words of a few letters.
+ * Runs written as scripts: each process's actions, as short tokens.
  *
- * `m1` multicast its message 1, `r0:1` received message 1 of process 0, `d0:1` or `0:1` delivered it;
- * `@12` after a word is the logical clock, `+12` the time in milliseconds. `null` is a process that
- * left no journal. What the processes would have kept without a log can be had as well.
+ * `m1`: multicast message 1. `r0:1`: received message 1 of process 0. `d0:1` or `0:1`: delivered
+ * it. A suffix `@12` is the logical clock, and `+12` the time in milliseconds. `null` is a process
+ * that left no journal.
  */
 
 import { DeliveryDigest } from "../../../src/history/delivery_digest.ts";
@@ -20,13 +20,13 @@ export interface Action {
   at: number;
 }
 
-const WORD = /^(?:m|([rd]?)(\d+):)(\d+)(?:@(\d+))?(?:\+(\d+))?$/;
+const TOKEN_PATTERN = /^(?:m|([rd]?)(\d+):)(\d+)(?:@(\d+))?(?:\+(\d+))?$/;
 
 /** Reads the script of one process. */
 export function readScript(process: number, script: string): Action[] {
-  return script.split(" ").filter((word) => word !== "").map((word) => {
-    const match = WORD.exec(word);
-    if (match === null) throw new SyntaxError(`No such action: ${word}`);
+  return script.split(" ").filter((token) => token !== "").map((token) => {
+    const match = TOKEN_PATTERN.exec(token);
+    if (match === null) throw new SyntaxError(`No such action: ${token}`);
     const [, letter, sender, seq, time, at] = match;
     return {
       kind: letter === undefined ? "multicast" : letter === "r" ? "receive" : "deliver",
@@ -38,7 +38,7 @@ export function readScript(process: number, script: string): Action[] {
   });
 }
 
-/** What a journal says, event by event. */
+/** Returns a journal's events. */
 export function actionsOf(journal: Journal): Action[] {
   return Array.from({ length: journal.length }, (_, i) => ({
     kind: journal.kindAt(i),
@@ -56,10 +56,10 @@ export function runOfActions(
 ) {
   const journals = new Map<number, Journal>();
   const missing: number[] = [];
-  actions.forEach((own, process) => {
-    if (own === null) return void missing.push(process);
+  actions.forEach((processActions, process) => {
+    if (processActions === null) return void missing.push(process);
     const journal = new Journal(process);
-    for (const { kind, sender, seq, time, at } of own) {
+    for (const { kind, sender, seq, time, at } of processActions) {
       journal.append(EVENT_KINDS.indexOf(kind), sender, seq, time, at, -1);
     }
     journals.set(process, journal);
@@ -72,7 +72,7 @@ export function runOfActions(
   return run;
 }
 
-/** Makes a run of scripts, one a process. */
+/** Makes a run from one script per process. */
 export function runOf(scripts: readonly (string | null)[], incomplete: number[] = []): Run {
   return runOfActions(
     scripts.map((script, process) => script === null ? null : readScript(process, script)),
@@ -109,16 +109,13 @@ export function cleanActions(senders: readonly number[], lags: readonly number[]
   return actions;
 }
 
-/**
- * Forty messages of four processes in total order; each process delivers a little later than it
- * hears.
- */
+/** Forty messages of four processes in total order, each delivered shortly after its receipt. */
 export function cleanRun(): Action[][] {
   const senders = Array.from({ length: 40 }, (_, k) => (k * 7 + (k >> 2)) % 4);
   return cleanActions(senders, [0, 2, 1, 3]);
 }
 
-/** What the processes of a run would have kept without a log. */
+/** Returns the digests that the processes would have kept instead of logs. */
 export function digestsOf({ processes, journals, incomplete }: Run): DigestRun {
   const digests = new Map([...journals].map(([process, journal]) => {
     const digest = new DeliveryDigest(process, processes);
@@ -132,8 +129,8 @@ export function digestsOf({ processes, journals, incomplete }: Run): DigestRun {
 }
 
 /**
- * Can the run's processes have been mpcomm's own? They number their messages 1, 2, 3... and note
- * each multicast, and they know no senders but each other.
+ * Whether mpcomm's own processes can have produced the run. They number their messages 1, 2, 3...,
+ * log each multicast, and deliver only from group members.
  */
 export function isDigestible({ processes, journals }: Run): boolean {
   let multicasts = 0;
@@ -151,8 +148,8 @@ export function isDigestible({ processes, journals }: Run): boolean {
   return multicasts > 0 || deliveries === 0;
 }
 
-/** Has the journal a time for each delivery, none before the last? */
+/** Whether every delivery has a time, and the times never decrease. */
 export function isTimed(journal: Journal): boolean {
-  const ats = actionsOf(journal).flatMap(({ kind, at }) => kind === "deliver" ? [at] : []);
-  return ats.every((at, i) => at >= (ats[i - 1] ?? -Infinity));
+  const times = actionsOf(journal).flatMap(({ kind, at }) => kind === "deliver" ? [at] : []);
+  return times.every((at, i) => at >= (times[i - 1] ?? -Infinity));
 }

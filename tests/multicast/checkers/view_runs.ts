@@ -30,9 +30,9 @@ interface Step {
   /** The fault in this view, and the member that it affects. */
   readonly fate: "stays" | "crashes" | "is cut off";
   readonly who: number;
-  /** How many messages of the view it still delivers, ... */
+  /** The number of the view's messages that the victim still delivers. */
   readonly reach: number;
-  /** ... and how many it multicasts that nobody receives. */
+  /** The number of messages that the victim multicasts and no process receives. */
   readonly unsent: number;
   /** The joiners of the next view. */
   readonly comes: "nobody" | "a non-member" | "one who was away";
@@ -73,49 +73,50 @@ class World {
   readonly #isUniform: boolean;
   readonly #processes: Process[] = [];
   readonly #returns = new Map<number, number>();
-  /** What the group has delivered. */
+  /** The messages that the group has delivered. */
   readonly #order: Message[] = [];
   #members: Process[] = [];
-  #away: { process: Process; isDead: boolean }[] = [];
+  #excluded: { process: Process; isDead: boolean }[] = [];
   #number = 0;
   #now = 0;
 
   constructor(size: number, isUniform: boolean) {
     this.#isUniform = isUniform;
     for (let p = 0; p < size; p++) this.#add();
-    this.#begin(this.#processes, []);
+    this.#installView(this.#processes, []);
   }
 
   play(step: Step): void {
-    const { senders, fate, who, reach, unsent, comes } = step;
+    const { senders, fate: fault, who: victim, reach: deliveredCount, unsent, comes: joiner } =
+      step;
     const size = this.#members.length;
-    const leaver = this.#members[who % size]!;
-    const isEnough = 2 * (size - 1) > size || (size === 2 && fate === "crashes");
-    const isLeaving = fate !== "stays" && isEnough;
-    const staying = isLeaving ? this.#members.filter((each) => each !== leaver) : this.#members;
-    for (const [place, sender] of senders.entries()) {
+    const leaver = this.#members[victim % size]!;
+    const hasQuorum = 2 * (size - 1) > size || (size === 2 && fault === "crashes");
+    const isLeaving = fault !== "stays" && hasQuorum;
+    const staying = isLeaving ? this.#members.filter((member) => member !== leaver) : this.#members;
+    for (const [index, sender] of senders.entries()) {
       const message = this.#multicast(this.#members[sender % size]!);
       this.#order.push(message);
       for (const process of staying) this.#deliver(process, message);
-      if (isLeaving && place < reach) this.#deliver(leaver, message);
+      if (isLeaving && index < deliveredCount) this.#deliver(leaver, message);
     }
     if (isLeaving) {
       for (let i = 0; i < unsent; i++) {
         // In a weaker order, a process delivers its own messages at once, unless earlier ones wait.
-        const isWaiting = leaver.unsent.length > i || reach < senders.length;
-        const message = this.#announce(leaver);
+        const isWaiting = leaver.unsent.length > i || deliveredCount < senders.length;
+        const message = this.#multicastNew(leaver);
         leaver.unsent.push(message.seq);
         if (!this.#isUniform && !isWaiting) this.#deliver(leaver, message);
       }
-      this.#away.push({ process: leaver, isDead: fate === "crashes" });
+      this.#excluded.push({ process: leaver, isDead: fault === "crashes" });
     }
-    const joiners = this.#admit(comes);
+    const joiners = this.#admit(joiner);
     if (!isLeaving && joiners.length === 0) return;
-    const why = fate === "crashes" ? "ended" : "silent";
-    this.#begin([...staying, ...joiners], isLeaving ? [{ process: leaver.id, why }] : []);
+    const why = fault === "crashes" ? "ended" : "silent";
+    this.#installView([...staying, ...joiners], isLeaving ? [{ process: leaver.id, why }] : []);
   }
 
-  /** Ends the run once everything is delivered that members have multicast. */
+  /** Ends the run, after delivering all pending messages of the members. */
   end(): ViewHistory {
     for (const process of this.#members) {
       while (process.unsent.length > 0) {
@@ -126,7 +127,7 @@ class World {
     }
     return {
       members: this.#processes,
-      incomplete: this.#away.map(({ process }) => process.id),
+      incomplete: this.#excluded.map(({ process }) => process.id),
       returns: this.#returns,
     };
   }
@@ -145,19 +146,19 @@ class World {
     return process;
   }
 
-  #admit(comes: Step["comes"]): Process[] {
-    if (comes === "nobody") return [];
-    const one = comes === "a non-member" ? undefined : this.#away.shift();
-    if (one === undefined) return [this.#add()];
-    if (!one.isDead) return [one.process];
-    // Its number is never used again.
-    this.#away.push(one);
+  #admit(joiner: Step["comes"]): Process[] {
+    if (joiner === "nobody") return [];
+    const former = joiner === "a non-member" ? undefined : this.#excluded.shift();
+    if (former === undefined) return [this.#add()];
+    if (!former.isDead) return [former.process];
+    // A dead process's number is never reused.
+    this.#excluded.push(former);
     const successor = this.#add();
-    this.#returns.set(successor.id, one.process.id);
+    this.#returns.set(successor.id, former.process.id);
     return [successor];
   }
 
-  #begin(members: readonly Process[], left: ViewRecord["left"]): void {
+  #installView(members: readonly Process[], left: ViewRecord["left"]): void {
     const before = this.#members;
     const since = this.#now;
     this.#number++;
@@ -187,26 +188,26 @@ class World {
     return missed.length;
   }
 
-  /** Multicasts a message that the group delivers: perhaps again. */
+  /** Multicasts the process's oldest undelivered message again, or else a new one. */
   #multicast(process: Process): Message {
     const seq = process.unsent.shift();
-    return seq === undefined ? this.#announce(process) : { sender: process.id, seq };
+    return seq === undefined ? this.#multicastNew(process) : { sender: process.id, seq };
   }
 
-  #announce(process: Process): Message {
+  #multicastNew(process: Process): Message {
     const message = { sender: process.id, seq: ++process.multicast };
-    this.#note(process, "multicast", message);
+    this.#record(process, "multicast", message);
     return message;
   }
 
   #deliver(process: Process, message: Message): void {
     if (process.delivered.has(nameOf(message))) return; // Before it was excluded.
-    if (process.id !== message.sender) this.#note(process, "receive", message);
+    if (process.id !== message.sender) this.#record(process, "receive", message);
     process.delivered.add(nameOf(message));
-    this.#note(process, "deliver", message);
+    this.#record(process, "deliver", message);
   }
 
-  #note({ actions }: Process, kind: Action["kind"], message: Message): void {
+  #record({ actions }: Process, kind: Action["kind"], message: Message): void {
     const now = ++this.#now;
     actions.push({ kind, ...message, time: now, at: now });
   }
@@ -216,7 +217,7 @@ function nameOf({ sender, seq }: Message): string {
   return `${sender}:${seq}`;
 }
 
-/** The run that a history is of. */
+/** Converts a history to a run. */
 export function runOfHistory({ members, incomplete, returns }: ViewHistory): Run {
   const journals = members.map(({ actions, views }, process) => {
     const journal = new Journal(process);
@@ -234,20 +235,20 @@ export function runOfHistory({ members, incomplete, returns }: ViewHistory): Run
   };
 }
 
-/** A history as a counterexample should be printed. */
+/** Formats a history as a counterexample. */
 export function describeHistory(history: ViewHistory): string {
   const { journals, incomplete } = runOfHistory(history);
   const lines = [...journals].map(([process, journal]) => {
-    const words = actionsOf(journal).map(({ kind, sender, seq }) => `${kind[0]}${sender}:${seq}`);
+    const tokens = actionsOf(journal).map(({ kind, sender, seq }) => `${kind[0]}${sender}:${seq}`);
     for (const { after, restored, number, members, left } of journal.views.toReversed()) {
-      const gone = left.map(({ process, why }) => `-${process} ${why}`).join();
-      words.splice(
+      const departed = left.map(({ process, why }) => `-${process} ${why}`).join();
+      tokens.splice(
         after,
         0,
-        `[${number}: ${members} ${gone}${restored > 0 ? ` +${restored}` : ""}]`,
+        `[${number}: ${members} ${departed}${restored > 0 ? ` +${restored}` : ""}]`,
       );
     }
-    return `${process}: ${words.join(" ")}`;
+    return `${process}: ${tokens.join(" ")}`;
   });
   return [`incomplete ${[...incomplete]}`, ...lines].join("\n");
 }

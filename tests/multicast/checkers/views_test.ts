@@ -14,22 +14,24 @@ import {
 } from "./view_runs.ts";
 import { assertProof } from "./witness.ts";
 
-/** Asserts that all that an order promises holds for a run. */
-function assertKept(order: string, run: Run, history: ViewHistory): void {
+/** Asserts that a run satisfies all properties that its order requires. */
+function assertRequiredProperties(order: string, run: Run, history: ViewHistory): void {
   const { verdicts } = checkRun(run, { order });
   for (const property of promised(order)) {
     const { outcome, witness, reason } = verdicts[property];
-    const why = witness?.sentence ?? reason;
-    if (outcome !== "holds") assert.fail(`${property}: ${why}\n${describeHistory(history)}`);
+    const explanation = witness?.sentence ?? reason;
+    if (outcome !== "holds") {
+      assert.fail(`${property}: ${explanation}\n${describeHistory(history)}`);
+    }
   }
   assert.notEqual(verdicts.clock.outcome, "violated");
 }
 
 for (const order of ["lamport", "fifo"]) {
-  Deno.test(`${order} keeps its promises while members join and leave`, () => {
+  Deno.test(`${order} satisfies its properties while members join and leave`, () => {
     fc.assert(
       fc.property(viewHistories(order === "lamport"), (history) => {
-        assertKept(order, runOfHistory(history), history);
+        assertRequiredProperties(order, runOfHistory(history), history);
       }),
       { numRuns: effort(800) },
     );
@@ -51,26 +53,26 @@ Deno.test("events that a killed process couldn't write don't make a verdict inco
       const run = runOfHistory({ ...history, members: written });
       const journals = new Map([...run.journals].filter(([p]) => !isLost || !killed.includes(p)));
       fc.pre(journals.size > 1);
-      assertKept("lamport", { ...run, journals, cut: new Set(killed) }, history);
+      assertRequiredProperties("lamport", { ...run, journals, cut: new Set(killed) }, history);
     }),
     { numRuns: effort(400) },
   );
 });
 
 /** The members that continued to this view from the previous one. */
-function followers({ members }: ViewHistory, number: number): Member[] {
+function survivors({ members }: ViewHistory, number: number): Member[] {
   const ofView = members.flatMap(({ views }) => views.filter((view) => view.number === number));
-  const gone = ofView.flatMap(({ left }) => left.map(({ process }) => process));
+  const departed = ofView.flatMap(({ left }) => left.map(({ process }) => process));
   return members.filter(({ views }, process) => {
     const i = views.findIndex((view) => view.number === number);
-    return views[i - 1]?.number === number - 1 && !gone.includes(process);
+    return views[i - 1]?.number === number - 1 && !departed.includes(process);
   });
 }
 
-/** Moves the beginning of a view, and of all later ones. */
-function shift({ views }: Member, first: number, by: number): void {
+/** Moves the start of a view, and of all later ones. */
+function shiftViewStarts({ views }: Member, first: number, offset: number): void {
   for (let i = first; i < views.length; i++) {
-    views[i] = { ...views[i]!, after: views[i]!.after + by };
+    views[i] = { ...views[i]!, after: views[i]!.after + offset };
   }
 }
 
@@ -78,7 +80,7 @@ function shift({ views }: Member, first: number, by: number): void {
 type Fault = (history: ViewHistory) => boolean;
 
 const FAULTS: Readonly<Record<string, Fault>> = {
-  "a process begins a view without being in it": ({ members }) => {
+  "a process installs a view without being in it": ({ members }) => {
     const { views } = members[0]!;
     views[0] = { ...views[0]!, members: views[0]!.members.filter((p) => p !== 0) };
     return true;
@@ -89,7 +91,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     return member !== undefined;
   },
   "two views have the same number": (history) => {
-    const member = followers(history, 2)[1];
+    const member = survivors(history, 2)[1];
     if (member === undefined) return false;
     const i = member.views.findIndex(({ number }) => number === 2);
     const view = member.views[i]!;
@@ -97,24 +99,25 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     return true;
   },
   "a delivery comes after the view that it belongs to": (history) => {
-    const all = followers(history, 2);
+    const all = survivors(history, 2);
     const i = all[0]?.views.findIndex(({ number }) => number === 2) ?? -1;
     if (all.length < 2) return false;
     const { after } = all[0]!.views[i]!;
     if (all[0]!.actions[after - 1]?.kind !== "deliver") return false;
-    shift(all[0]!, i, -1);
+    shiftViewStarts(all[0]!, i, -1);
     return true;
   },
-  "a follower lacks a delivery": (history) => {
-    const [one, other] = followers(history, 2);
-    if (one === undefined || other === undefined) return false;
-    const i = one.views.findIndex(({ number }) => number === 2);
-    const place = one.actions.findLastIndex(({ kind }, place) =>
-      kind === "deliver" && place < one.views[i]!.after && place >= one.views[i - 1]!.after
+  "a survivor is missing a delivery": (history) => {
+    const [survivor, other] = survivors(history, 2);
+    if (survivor === undefined || other === undefined) return false;
+    const i = survivor.views.findIndex(({ number }) => number === 2);
+    const index = survivor.actions.findLastIndex(({ kind }, index) =>
+      kind === "deliver" && index < survivor.views[i]!.after &&
+      index >= survivor.views[i - 1]!.after
     );
-    if (place === -1) return false;
-    one.actions.splice(place, 1);
-    shift(one, i, -1);
+    if (index === -1) return false;
+    survivor.actions.splice(index, 1);
+    shiftViewStarts(survivor, i, -1);
     return true;
   },
   "a joiner's state is incomplete": ({ members }) => {
@@ -123,14 +126,14 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     const [first] = member.views;
     member.actions.splice(first!.after - 1, 1);
     member.views[0] = { ...first!, restored: first!.restored - 1 };
-    shift(member, 0, -1);
+    shiftViewStarts(member, 0, -1);
     return true;
   },
   "a joiner's state includes a message of its own view": ({ members }) => {
-    const isNext = ({ views: [first] }: Member) => ({ kind }: Action, place: number) =>
-      kind === "deliver" && place >= first!.after;
-    const member = members.find((each) =>
-      each.views[0]!.number > 1 && each.actions.some(isNext(each))
+    const isNext = ({ views: [first] }: Member) => ({ kind }: Action, index: number) =>
+      kind === "deliver" && index >= first!.after;
+    const member = members.find((candidate) =>
+      candidate.views[0]!.number > 1 && candidate.actions.some(isNext(candidate))
     );
     if (member === undefined) return false;
     const [first] = member.views;
@@ -159,7 +162,7 @@ for (const [name, plant] of Object.entries(FAULTS)) {
   });
 }
 
-/** A run of these scripts, with views after so many events of each process. */
+/** Builds a run from scripts. Each view is installed after the given number of events. */
 function runWithViews(
   scripts: readonly string[],
   views: readonly (readonly (readonly [after: number, view: Partial<ViewRecord>])[])[],
@@ -240,24 +243,24 @@ Deno.test("in a total order, an excluded process must have delivered a prefix", 
 });
 
 Deno.test("without a majority, only one of two continues, and only if the other has crashed", () => {
-  const run = (members: number[], why: Departure, size: number) => {
+  const run = (members: number[], explanation: Departure, size: number) => {
     const all = [0, 1, 2, 3].slice(0, size);
     const left = all.filter((p) => !members.includes(p)).map((process) => ({
       process,
-      why,
+      why: explanation,
     }));
-    const own: [number, Partial<ViewRecord>][] = [
+    const records: [number, Partial<ViewRecord>][] = [
       [0, { members: all }],
       [0, { number: 2, members, left }],
     ];
     return runWithViews(
       all.map(() => ""),
-      members.map(() => own),
+      members.map(() => records),
       left.map(({ process }) => process),
     );
   };
-  const witnessOf = (members: number[], why: Departure, size = 4) =>
-    checkRun(run(members, why, size)).verdicts.views.witness?.sentence;
+  const witnessOf = (members: number[], explanation: Departure, size = 4) =>
+    checkRun(run(members, explanation, size)).verdicts.views.witness?.sentence;
   assert.equal(witnessOf([0, 1, 2], "silent"), undefined);
   assert.equal(witnessOf([0], "ended", 2), undefined);
   assert.equal(

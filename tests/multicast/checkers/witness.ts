@@ -8,14 +8,14 @@ import type { Run } from "../../../src/history/run.ts";
 import type { Witness } from "../../../src/multicast/checkers/verdict.ts";
 import { directDependencies, earlierOfSender, ReferenceRun } from "./reference.ts";
 
-/** Fails unless the witness proves what it says. */
+/** Fails unless the witness proves the violation. */
 export function assertProof(run: Run, witness: Witness, damaged?: ReadonlySet<number>): void {
   const { processes, positions, messages, sentence } = witness;
   const reference = new ReferenceRun(run, damaged);
   assert.ok(processes.length > 0);
   assert.ok(!/[.\n]|undefined|NaN/.test(sentence), sentence);
   for (const process of processes) assert.match(sentence, new RegExp(`process ${process}\\b`));
-  // Members may disagree on who they are without any message.
+  // A disagreement about membership involves no message.
   if (witness.property === "views" && messages.length === 0) return;
   assert.equal(positions.length, processes.length);
   assert.equal(messages.length, processes.length);

@@ -1,6 +1,6 @@
 /**
- * What is said of damaged logs is true of what happened: a run is written down, its logs are damaged,
- * and no verdict on the rest contradicts the definitions applied to the whole run.
+ * Verdicts on damaged logs are sound: a run is logged, its logs are damaged, and no verdict on what
+ * remains contradicts the definitions applied to the whole run.
  */
 
 import assert from "node:assert/strict";
@@ -15,7 +15,7 @@ import { type LogTexts, readTexts, textsOf } from "./log_texts.ts";
 
 const DAMAGES = ["garble", "lose", "cut", "empty", "remove", "rename", "deliveries only"] as const;
 
-/** Something that happens to a log. `file` and `place` pick where. */
+/** Damage to a log. `file` and `position` select where. */
 interface Damage {
   readonly kind: typeof DAMAGES[number];
   readonly file: number;
@@ -27,13 +27,13 @@ const damages: fc.Arbitrary<Damage[]> = fc.array(
   { maxLength: 3 },
 );
 
-function damage(texts: Map<string, string>, { kind, file, place }: Damage): void {
+function damage(texts: Map<string, string>, { kind, file, place: position }: Damage): void {
   const names = [...texts.keys()];
   const name = names[file % names.length];
   if (name === undefined) return;
   const text = texts.get(name)!;
   const lines = text.split("\n").slice(0, -1);
-  const at = place % Math.max(1, lines.length);
+  const at = position % Math.max(1, lines.length);
   const write = (lines: readonly string[]) => texts.set(name, lines.map((l) => `${l}\n`).join(""));
   switch (kind) {
     case "garble":
@@ -41,7 +41,7 @@ function damage(texts: Map<string, string>, { kind, file, place }: Damage): void
     case "lose":
       return void write(lines.toSpliced(at, 1));
     case "cut":
-      return void texts.set(name, text.slice(0, place % (text.length + 1)));
+      return void texts.set(name, text.slice(0, position % (text.length + 1)));
     case "empty":
       return void texts.set(name, "");
     case "remove":
@@ -56,28 +56,28 @@ function damage(texts: Map<string, string>, { kind, file, place }: Damage): void
 }
 
 /** `run.json` as mpcomm writes it. */
-function factsOf({ processes, incomplete, journals }: Run): string {
+function formatRunFile({ processes, incomplete, journals }: Run): string {
   const events = Array.from({ length: processes }, (_, p) => journals.get(p)?.length ?? null);
   const latencyOf = "last-delivery";
   return JSON.stringify({ processes, incomplete: [...incomplete], latencyOf, events });
 }
 
-async function assertTrue(run: Run, texts: LogTexts, facts: string | null): Promise<void> {
+async function assertSoundVerdicts(run: Run, texts: LogTexts, facts: string | null): Promise<void> {
   const truth = new ReferenceRun(run);
-  // A process that delivers twice may have done so first where its log has a hole.
-  const isHonest = REFERENCE.integrity(truth) !== "violated";
+  // A process that delivers twice may have delivered first within a gap of its log.
+  const hasIntegrity = REFERENCE.integrity(truth) !== "violated";
   let read;
   try {
     read = await readTexts(texts, facts);
   } catch {
-    return; // Refused with a message: no verdict.
+    return; // The logs were rejected, so there is no verdict.
   }
   const { event: { properties } } = checkLoggedRun(read[0]!);
   for (const property of REPORTED_PROPERTIES) {
-    const described = properties[property];
-    if (described === "inconclusive" || (described === "violated" && !isHonest)) continue;
+    const outcome = properties[property];
+    if (outcome === "inconclusive" || (outcome === "violated" && !hasIntegrity)) continue;
     assert.equal(
-      described,
+      outcome,
       REFERENCE[property](truth),
       `${property} of ${describeSample({ run, damaged: new Set() })}\nby\n` +
         [...texts].map(([name, text]) => `${name}:\n${text}`).join(""),
@@ -89,32 +89,32 @@ Deno.test("no verdict on damaged logs is false, if run.json has the event counts
   await fc.assert(
     fc.asyncProperty(happenings, damages, async (run, damages) => {
       const texts = textsOf(run);
-      for (const each of damages) damage(texts, each);
-      if (texts.size > 0) await assertTrue(run, texts, factsOf(run));
+      for (const entry of damages) damage(texts, entry);
+      if (texts.size > 0) await assertSoundVerdicts(run, texts, formatRunFile(run));
     }),
     { numRuns: effort(1500) },
   );
 });
 
-/** What nobody can notice without `run.json`. */
-const SILENT: readonly Damage["kind"][] = ["lose", "cut", "remove"];
+const UNDETECTABLE_WITHOUT_RUN_FILE: readonly Damage["kind"][] = ["lose", "cut", "remove"];
 
 Deno.test("no verdict on damaged logs is false, without run.json", async () => {
   await fc.assert(
     fc.asyncProperty(happenings, damages, async (run, damages) => {
       const texts = textsOf(run);
-      for (const each of damages) if (!SILENT.includes(each.kind)) damage(texts, each);
-      if (run.incomplete.size === 0) await assertTrue(run, texts, null);
+      for (const entry of damages) {
+        if (!UNDETECTABLE_WITHOUT_RUN_FILE.includes(entry.kind)) damage(texts, entry);
+      }
+      if (run.incomplete.size === 0) await assertSoundVerdicts(run, texts, null);
     }),
     { numRuns: effort(1500) },
   );
 });
 
-/** What leaves no trace in logs with marks. */
-const UNMARKED: readonly Damage["kind"][] = ["lose", "deliveries only"];
+const UNDETECTABLE_WITH_MARKERS: readonly Damage["kind"][] = ["lose", "deliveries only"];
 
-/** The log of a process that writes where a run begins and ends. */
-function marked(run: Run, process: number, text: string): string {
+/** Wraps a log in start and end markers. */
+function withMarkers(run: Run, process: number, text: string): string {
   const start = { event: "start", run: "f00d", order: "lamport", process, peers: run.processes };
   const end = { event: "end", run: "f00d", process, complete: !run.incomplete.has(process) };
   return `${JSON.stringify(start)}\n${text}${JSON.stringify(end)}\n`;
@@ -126,10 +126,12 @@ Deno.test("no verdict on the logs of killed processes is false", async () => {
       const texts = textsOf(run);
       for (const process of run.journals.keys()) {
         const file = `${process}.jsonl`;
-        texts.set(file, marked(run, process, texts.get(file)!));
+        texts.set(file, withMarkers(run, process, texts.get(file)!));
       }
-      for (const each of damages) if (!UNMARKED.includes(each.kind)) damage(texts, each);
-      if (texts.size > 0) await assertTrue(run, texts, null);
+      for (const entry of damages) {
+        if (!UNDETECTABLE_WITH_MARKERS.includes(entry.kind)) damage(texts, entry);
+      }
+      if (texts.size > 0) await assertSoundVerdicts(run, texts, null);
     }),
     { numRuns: effort(1000) },
   );

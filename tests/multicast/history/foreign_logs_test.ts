@@ -22,7 +22,7 @@ function linesOf(rows: readonly Row[]): string {
   return rows.map((row) => `${JSON.stringify(row)}\n`).join("");
 }
 
-/** The rows with other names for processes and other numbers for messages. */
+/** Returns the rows with different process names and message numbers. */
 function renamed(
   rows: readonly Row[],
   name: (process: number) => string | number,
@@ -41,8 +41,10 @@ function tableOf(rows: readonly Row[], separator: string): string {
   return lines.map((cells) => `${cells.join(separator)}\r\n`).join("");
 }
 
-/** Ways to write the same down. */
-const WAYS: Readonly<Record<string, (rows: readonly Row[]) => [file: string, text: string]>> = {
+/** Different formats for the same events. */
+const LOG_FORMATS: Readonly<
+  Record<string, (rows: readonly Row[]) => [file: string, text: string]>
+> = {
   "processes from 1": (rows) => ["all.jsonl", linesOf(renamed(rows, (process) => process + 1))],
   "messages from 0": (rows) => ["all.jsonl", linesOf(renamed(rows, (process) => process, 0))],
   "names": (rows) => ["all.jsonl", linesOf(renamed(rows, (process) => `node-${process + 8}`))],
@@ -63,16 +65,16 @@ const WAYS: Readonly<Record<string, (rows: readonly Row[]) => [file: string, tex
   "a spreadsheet": (rows) => ["all.csv", `sep=;\r\n${tableOf(rows, ";")}`],
 };
 
-for (const [way, write] of Object.entries(WAYS)) {
-  Deno.test(`a run is judged alike when it is written with ${way}`, async () => {
-    const wholes = happenings.filter(({ journals, incomplete }) =>
+for (const [format, write] of Object.entries(LOG_FORMATS)) {
+  Deno.test(`a run gets the same verdicts when it is written with ${format}`, async () => {
+    const completeRuns = happenings.filter(({ journals, incomplete }) =>
       incomplete.size === 0 && journals.values().every(({ length }) => length > 0)
     );
     await fc.assert(
-      fc.asyncProperty(wholes, async (run) => {
-        const [plain] = await readTexts(textsOf(run));
+      fc.asyncProperty(completeRuns, async (run) => {
+        const [original] = await readTexts(textsOf(run));
         const [other] = await readTexts(new Map([write(rowsOf(run))]));
-        const expected = checkLoggedRun(plain!).event;
+        const expected = checkLoggedRun(original!).event;
         const event = checkLoggedRun(other!).event;
         assert.deepEqual(event.properties, expected.properties);
         assert.equal(event.roundsOutOfOrder, expected.roundsOutOfOrder);
@@ -82,8 +84,8 @@ for (const [way, write] of Object.entries(WAYS)) {
   });
 }
 
-/** The one run in these files. */
-async function judged(texts: Readonly<Record<string, string>>, facts: string | null = null) {
+/** Reads and checks the only run in these files. */
+async function checkTexts(texts: Readonly<Record<string, string>>, facts: string | null = null) {
   const runs = await readTexts(new Map(Object.entries(texts)), facts);
   assert.equal(runs.length, 1);
   return { run: runs[0]!, ...checkLoggedRun(runs[0]!) };
@@ -97,15 +99,15 @@ ben,ann,1
 `;
 
 Deno.test("a witness uses the logs' names for processes", async () => {
-  const { event, judgement } = await judged({ "deliveries.csv": DISAGREEING });
+  const { event, judgement: result } = await checkTexts({ "deliveries.csv": DISAGREEING });
   const sentence =
     "process ann delivered ann:1 before ben:1, but process ben delivered ben:1 first";
   assert.equal(event.witness?.sentence, sentence);
-  assert.equal(judgement.verdicts.total.witness?.sentence, sentence);
+  assert.equal(result.verdicts.total.witness?.sentence, sentence);
   assert.deepEqual(event.names, ["ann", "ben"]);
   assert.deepEqual(event.witness.messages, ["ann:1", "ben:1", "ben:1", "ann:1"]);
   const numbered = DISAGREEING.replaceAll("ann", "1").replaceAll("ben", "2");
-  const { event: { witness, names } } = await judged({ "deliveries.csv": numbered });
+  const { event: { witness, names } } = await checkTexts({ "deliveries.csv": numbered });
   assert.deepEqual([witness?.processes, names], [[1, 1, 2, 2], undefined]);
   assert.match(witness!.sentence, /^process 1 delivered 1:1 before 2:1, but process 2 /);
 });
@@ -123,13 +125,13 @@ Deno.test("a log whose events name no process is attributed by its file name", a
   ];
   for (const [files, senders, names] of cases) {
     const text = senders.map(DELIVERY).join("");
-    const { run, event } = await judged(
+    const { run, event } = await checkTexts(
       Object.fromEntries(files.map((file) => [`${file}.jsonl`, text])),
     );
     assert.deepEqual([run.logNames, run.run.processes], [names, 2], files.join());
     assert.equal(event.properties.agreement, "holds");
   }
-  await assert.rejects(judged({ "x.jsonl": DELIVERY(1), "y.jsonl": DELIVERY(2) }), {
+  await assert.rejects(checkTexts({ "x.jsonl": DELIVERY(1), "y.jsonl": DELIVERY(2) }), {
     message:
       'Nothing says which process wrote x.jsonl: add "process" to its events, or name the file ' +
       "after the process",
@@ -139,7 +141,7 @@ Deno.test("a log whose events name no process is attributed by its file name", a
 Deno.test("one event that names the process is enough for a log of one", async () => {
   const log = (own: string, other: string) =>
     `${DELIVERY(other)}{"event":"multicast","sender":"${own}","seq":1}\n${DELIVERY(own)}`;
-  const { run, event } = await judged({
+  const { run, event } = await checkTexts({
     "x.jsonl": log("ann", "ben"),
     "y.jsonl": log("ben", "ann"),
   });
@@ -154,9 +156,9 @@ Deno.test("it is an error if some events of a log have no process", async () => 
     `${JSON.stringify({ event: "deliver", ...fields })}\n`
   );
   const single = `${lines[1]}${DELIVERY(2)}`;
-  assert.equal((await judged({ "all.csv": single })).run.run.journals.size, 1);
+  assert.equal((await checkTexts({ "all.csv": single })).run.run.journals.size, 1);
   for (const text of [rows.join("\n"), lines.join("")]) {
-    await assert.rejects(judged({ "all.csv": text }), {
+    await assert.rejects(checkTexts({ "all.csv": text }), {
       message:
         'all.csv doesn\'t say which process some of its events belong to: add "process" to all',
     });
@@ -165,7 +167,7 @@ Deno.test("it is an error if some events of a log have no process", async () => 
 
 Deno.test("a process that is written in two ways is one, or the logs are refused", async () => {
   const names = (first: string, second: string) =>
-    judged({ "all.csv": `process,sender,seq\n${first},${first},1\n${second},${second},2\n` });
+    checkTexts({ "all.csv": `process,sender,seq\n${first},${first},1\n${second},${second},2\n` });
   for (const [first, second] of [["Zoe\u0308", "Zo\u00eb"], ["\uff21", "A"], ["1", "1.0"]]) {
     assert.equal((await names(first!, second!)).run.run.processes, 1);
   }
@@ -177,9 +179,9 @@ Deno.test("a process that is written in two ways is one, or the logs are refused
 
 Deno.test("numbers that each process gives to messages itself identify nothing", async () => {
   const logs = (...senders: string[]) =>
-    judged(Object.fromEntries(senders.map((each, process) => [
+    checkTexts(Object.fromEntries(senders.map((senderList, process) => [
       `${process}.csv`,
-      `sender,seq\n${[...each].map((sender, i) => `${sender},${i}\n`).join("")}`,
+      `sender,seq\n${[...senderList].map((sender, i) => `${sender},${i}\n`).join("")}`,
     ])));
   const swapped = await logs("0110", "0101", "0110");
   assert.match(
@@ -193,9 +195,9 @@ Deno.test("numbers that each process gives to messages itself identify nothing",
 });
 
 Deno.test("if no event is recognized, nothing holds, and the kinds found are listed", async () => {
-  const strange =
+  const unknownEvents =
     '{"event":"send","process":0,"seq":1}\n{"event":"delivered","process":0,"seq":1}\n';
-  const { run, event } = await judged({ "0.jsonl": strange, "1.jsonl": strange });
+  const { run, event } = await checkTexts({ "0.jsonl": unknownEvents, "1.jsonl": unknownEvents });
   assert.equal(
     run.uncheckable,
     'the events are called "send" (2), "delivered" (2), but only "multicast", "receive", "deliver" ' +
@@ -206,32 +208,35 @@ Deno.test("if no event is recognized, nothing holds, and the kinds found are lis
 
 Deno.test("a run whose logs are all damaged doesn't hide other runs", async () => {
   const facts = '{"processes":1,"incomplete":[],"latencyOf":"own-delivery","events":[1]}';
-  const { run } = await judged({ "0.jsonl": "\0\0\0\n" }, facts);
+  const { run } = await checkTexts({ "0.jsonl": "\0\0\0\n" }, facts);
   assert.match(run.uncheckable!, /^no line in logs is an event; only "multicast"/);
 });
 
 Deno.test("deliveries under another name are neither missing nor ruled out", async () => {
   const texts = textsOf(runOf(["m1 0:1", "0:1", "0:1"]));
   texts.set("1.jsonl", texts.get("1.jsonl")!.replace("deliver", "Deliver"));
-  const { run, event } = await judged(Object.fromEntries(texts));
+  const { run, event } = await checkTexts(Object.fromEntries(texts));
   assert.match(
     run.problems[0]!.reason,
     /^Events called "Deliver" \(1\) are skipped: only "multicast"/,
   );
   assert.deepEqual([...new Set(Object.values(event.properties))], ["inconclusive"]);
-  // Others are about something else.
+  // Other unknown events are unrelated to messages.
   texts.set(
     "1.jsonl",
     texts.get("2.jsonl")!.replaceAll('"process":2', '"process":1') + '{"event":"ack"}\n',
   );
-  assert.equal((await judged(Object.fromEntries(texts))).event.properties.agreement, "holds");
+  assert.equal((await checkTexts(Object.fromEntries(texts))).event.properties.agreement, "holds");
 });
 
 Deno.test("empty logs prove nothing, unless nothing was to be multicast", async () => {
   const facts = { processes: 2, incomplete: [], latencyOf: "own-delivery", events: [0, 0] };
   const empty = { "0.jsonl": "", "1.jsonl": "\n" };
-  const outcomes = async (more: object | null) => {
-    const { event } = await judged(empty, more && JSON.stringify({ ...facts, ...more }));
+  const outcomes = async (extraFacts: object | null) => {
+    const { event } = await checkTexts(
+      empty,
+      extraFacts && JSON.stringify({ ...facts, ...extraFacts }),
+    );
     return [...new Set(Object.values(event.properties))];
   };
   assert.deepEqual(await outcomes(null), ["inconclusive"]);
@@ -249,7 +254,7 @@ Deno.test("a table that doesn't name the needed columns is refused with the reas
     ["Started, ready\n", "Not JSON"],
   ] as const;
   for (const [text, reason] of cases) {
-    await assert.rejects(judged({ "a.csv": text }), (error: Error) => {
+    await assert.rejects(checkTexts({ "a.csv": text }), (error: Error) => {
       assert.ok(
         error.message.includes(`: ${reason} (each line has to be an event such as {`),
         error.message,
@@ -289,14 +294,14 @@ Deno.test("marked runs are checked one by one", async () => {
   }
 });
 
-Deno.test("runs without marks are separated by their clocks, or not checked", async () => {
+Deno.test("runs without markers are separated by their clocks, or not checked", async () => {
   const timed = textsOf(runOf(["m1@1 r1:1@2 0:1@3 1:1@3", "m1@1 r0:1@2 0:1@3 1:1@3"]));
   const twice = new Map([...timed].map(([file, text]) => [file, text + text]));
   const runs = await readTexts(twice);
   assert.equal(runs.length, 2);
   for (const run of runs) assert.equal(checkLoggedRun(run).event.properties.integrity, "holds");
   const untimed = textsOf(runOf(["m1 0:1 m1 0:1", "0:1 0:1"]));
-  const { run, event } = await judged(Object.fromEntries(untimed));
+  const { run, event } = await checkTexts(Object.fromEntries(untimed));
   assert.match(
     run.uncheckable!,
     /^0\.jsonl has the same messages again, so it may hold several runs/,
@@ -306,7 +311,7 @@ Deno.test("runs without marks are separated by their clocks, or not checked", as
 
 Deno.test("deliveries that all processes repeat may be another run's, others are duplicates", async () => {
   const outcomes = async (...scripts: string[]) => {
-    const { run, event } = await judged(Object.fromEntries(textsOf(runOf(scripts))));
+    const { run, event } = await checkTexts(Object.fromEntries(textsOf(runOf(scripts))));
     return [run.uncheckable === null, event.properties.integrity];
   };
   assert.deepEqual(await outcomes("0:1 1:1 0:1 1:1", "0:1 1:1 1:1 0:1"), [false, "inconclusive"]);

@@ -10,7 +10,7 @@ import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_fold
 /** The texts of files, by name. */
 export type LogTexts = ReadonlyMap<string, string>;
 
-/** What is read of a folder with these files. */
+/** Parses a folder with these files. */
 export async function readTexts(
   texts: LogTexts,
   facts: string | null = null,

@@ -73,7 +73,7 @@ Deno.test("traces round-trip, with all kinds of faults", () => {
   assert.ok(length > 200_000, "one of them is written in several chunks");
 });
 
-Deno.test("of a trace from elsewhere, the flights are enough, in any order", () => {
+Deno.test("a trace from another program needs only flights, in any order", () => {
   const text = `{"flights":[{"from":0,"to":1,"seq":2,"sentAt":9,"arrivedAt":9,"speed":3},
     {"from":0,"to":1,"seq":1,"sentAt":4,"fate":"underway"}]}`;
   const { flights, ...rest } = readNetworkTrace(text);
@@ -91,7 +91,7 @@ const FLIGHTS = `Entry 1 of "flights"`;
 const FAULTS = `Entry 1 of "faults"`;
 const A_PROCESS = "the number of a process below 3";
 
-const WRONG: readonly (readonly [value: unknown, message: string])[] = [
+const INVALID_TRACES: readonly (readonly [value: unknown, message: string])[] = [
   [[], "Not a JSON object"],
   [{}, `The trace: "flights" is not a list`],
   [{ flights: [], healedAt: "never" }, `The trace: "healedAt" is not a finite number >= 0`],
@@ -138,7 +138,7 @@ const WRONG: readonly (readonly [value: unknown, message: string])[] = [
 
 Deno.test("an invalid trace is refused in one line", () => {
   readNetworkTrace(JSON.stringify({ flights: [FLIGHT], faults: [PAUSE, CLOG] }), 3);
-  for (const [value, message] of WRONG) {
+  for (const [value, message] of INVALID_TRACES) {
     assert.throws(() => readNetworkTrace(JSON.stringify(value), 3), { message });
   }
   assert.throws(() => readNetworkTrace("{", 3), new SyntaxError("Not JSON"));

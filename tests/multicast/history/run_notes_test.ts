@@ -13,7 +13,7 @@ const PATH = {
   limitedBy: "path",
 } as const;
 
-const NOTHING: RunNotes = {
+const EMPTY_NOTES: RunNotes = {
   messagesPerPeer: null,
   senders: null,
   isUnpaced: false,
@@ -66,9 +66,9 @@ Deno.test("run notes round-trip through their file", () => {
 });
 
 Deno.test("a file without notes, or of an older version, has none", () => {
-  assert.deepEqual(readRunNotes({}, 3), NOTHING);
+  assert.deepEqual(readRunNotes({}, 3), EMPTY_NOTES);
   const old = { order: "lamport", messagesPerPeer: 5, senders: 2, outstanding: 1, seed: 7 };
-  assert.deepEqual(readRunNotes(old, 3), { ...NOTHING, messagesPerPeer: 5, senders: 2 });
+  assert.deepEqual(readRunNotes(old, 3), { ...EMPTY_NOTES, messagesPerPeer: 5, senders: 2 });
 });
 
 Deno.test("a simulation's command is the one that replays it", () => {
@@ -77,7 +77,7 @@ Deno.test("a simulation's command is the one that replays it", () => {
 });
 
 Deno.test("invalid notes are treated as absent", () => {
-  const wrong: Record<string, unknown>[] = [
+  const invalidNotes: Record<string, unknown>[] = [
     { messagesPerPeer: -1 },
     { messagesPerPeer: 1e8 },
     { messagesPerPeer: "5" },
@@ -108,7 +108,7 @@ Deno.test("invalid notes are treated as absent", () => {
     { facts: "seed" },
     { facts: [["seed"], ["seed", 7], ["seed", "a\nb"], null] },
   ];
-  for (const metadata of wrong) assert.deepEqual(readRunNotes(metadata, 2), NOTHING);
+  for (const metadata of invalidNotes) assert.deepEqual(readRunNotes(metadata, 2), EMPTY_NOTES);
   const names = readRunNotes({ names: ["ann", "\x1b[31m"], regions: [7, "eu"] }, 2);
   assert.deepEqual([names.names, names.regions], [["ann", null], [null, "eu"]]);
 });
@@ -139,10 +139,10 @@ Deno.test("a command that does more than run mpcomm is dropped", () => {
 
 Deno.test("no content of a file makes reading fail", () => {
   const anything = fc.dictionary(
-    fc.constantFrom(...Object.keys(NOTHING), "replay"),
+    fc.constantFrom(...Object.keys(EMPTY_NOTES), "replay"),
     fc.jsonValue(),
   );
   fc.assert(fc.property(anything, fc.integer({ min: 1, max: 3 }), (metadata, processes) => {
-    assert.deepEqual(Object.keys(readRunNotes(metadata, processes)), Object.keys(NOTHING));
+    assert.deepEqual(Object.keys(readRunNotes(metadata, processes)), Object.keys(EMPTY_NOTES));
   }));
 });

@@ -11,7 +11,7 @@ Deno.test("a limit between two processes is the receiver's if that one was too b
   const cases = [
     [IDLE, "path"],
     [{ ...IDLE, busyRate: 0.95 }, "receiver"],
-    // It had no room for half of what was lost, or for less.
+    // Its buffer caused half of the loss in the first case, and less in the second.
     [{ ...IDLE, droppedRate: 0.02 }, "receiver"],
     [{ ...IDLE, droppedRate: 0.01 }, "path"],
   ] as const;
@@ -34,17 +34,20 @@ const PATH = {
   limitedBy: "sender",
 } as const;
 
-/** What a process with these paths says. */
-function end(process: number, ...paths: NonNullable<PathEnd["paths"]>): PathEnd {
+/** Returns the measurements of a process with these paths. */
+function measurements(process: number, ...paths: NonNullable<PathEnd["paths"]>): PathEnd {
   return { process, datagrams: 200, paths };
 }
 
 Deno.test("a process's drops are compared with the traffic sent to it", () => {
   const to = (q: number, lostRate: number) =>
     ({ ...PATH, to: q, lostRate, limitedBy: "path" }) as const;
-  // 200 have come, and a tenth of what the others sent was lost.
+  // 200 datagrams arrived, and a tenth of the others' traffic was lost.
   const limits = (dropped: number) =>
-    combinePaths([end(0, to(2, 0.05)), end(1, to(2, 0.15)), { ...end(2), dropped }], 3)
+    combinePaths([measurements(0, to(2, 0.05)), measurements(1, to(2, 0.15)), {
+      ...measurements(2),
+      dropped,
+    }], 3)
       .map(({ limitedBy }) => limitedBy);
   assert.deepEqual(limits(10), ["receiver", "receiver"]);
   assert.deepEqual(limits(9), ["path", "path"]);
@@ -52,21 +55,25 @@ Deno.test("a process's drops are compared with the traffic sent to it", () => {
 
 Deno.test("paths from processes that only listened are omitted", () => {
   const paths = combinePaths([
-    end(0, { ...PATH, to: 1, bytesPerSecond: 5000 }, { ...PATH, to: 2, bytesPerSecond: 4000 }),
-    end(1, { ...PATH, to: 0, bytesPerSecond: 1 }),
+    measurements(0, { ...PATH, to: 1, bytesPerSecond: 5000 }, {
+      ...PATH,
+      to: 2,
+      bytesPerSecond: 4000,
+    }),
+    measurements(1, { ...PATH, to: 0, bytesPerSecond: 1 }),
   ], 3);
   assert.deepEqual(paths.map(({ from, to }) => [from, to]), [[0, 2], [0, 1]]);
 });
 
 Deno.test("bottleneck paths sort first, then slow and long ones", () => {
   const paths = combinePaths([
-    end(
+    measurements(
       0,
       { ...PATH, to: 1, limitedBy: "sender" },
       { ...PATH, to: 2, roundTripMs: 90, limitedBy: "sender" },
       { ...PATH, to: 3, bytesPerSecond: 999, limitedBy: "sender" },
     ),
-    end(1, { ...PATH, to: 0, bytesPerSecond: 5000, limitedBy: "path" }),
+    measurements(1, { ...PATH, to: 0, bytesPerSecond: 5000, limitedBy: "path" }),
   ], 4);
   assert.deepEqual(paths.map(({ from, to }) => [from, to]), [[1, 0], [0, 3], [0, 2], [0, 1]]);
 });
@@ -76,7 +83,7 @@ Deno.test("paths to unknown processes are ignored, and numbers are rounded", () 
   const reported = (to: number, roundTripMs: number | null) =>
     ({ ...path, to, roundTripMs, limitedBy: "sender" }) as const;
   assert.deepEqual(
-    combinePaths([end(0, reported(0, 1), reported(1, 1 / 3), reported(2, null))], 2),
+    combinePaths([measurements(0, reported(0, 1), reported(1, 1 / 3), reported(2, null))], 2),
     [{
       from: 0,
       to: 1,

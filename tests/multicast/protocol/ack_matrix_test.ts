@@ -26,7 +26,7 @@ Deno.test("a segment is stable when all others are known to have it", () => {
   assert.equal(matrix.stable(0), 3);
 });
 
-Deno.test("an older vector that comes late takes nothing back", () => {
+Deno.test("an older vector that arrives late changes nothing", () => {
   const matrix = new AckMatrix(0, 3);
   matrix.merge(1, Uint32Array.of(4, 2, 7), 2, 20);
   matrix.merge(1, Uint32Array.of(3, 1, 9), 1, 15);
@@ -36,14 +36,14 @@ Deno.test("an older vector that comes late takes nothing back", () => {
 
 Deno.test("a merged frame is new only if one of its values is higher than all before", () => {
   const matrix = new AckMatrix(0, 3);
-  const learn = (acks: number[], sent: number, clock: number) =>
+  const merge = (acks: number[], sent: number, clock: number) =>
     matrix.merge(1, Uint32Array.from(acks), sent, clock);
-  assert.ok(learn([1, 2, 0], 2, 20));
-  assert.equal(learn([1, 2, 0], 2, 20), false, "the same again");
-  assert.equal(learn([0, 1, 0], 1, 10), false, "an older one");
-  assert.ok(learn([1, 2, 0], 2, 21), "a later clock");
-  assert.ok(learn([1, 2, 1], 2, 21), "one more acknowledgement");
-  assert.equal(learn([1, 2, 1], 2, 20), false);
+  assert.ok(merge([1, 2, 0], 2, 20));
+  assert.equal(merge([1, 2, 0], 2, 20), false, "the same again");
+  assert.equal(merge([0, 1, 0], 1, 10), false, "an older one");
+  assert.ok(merge([1, 2, 0], 2, 21), "a later clock");
+  assert.ok(merge([1, 2, 1], 2, 21), "one more acknowledgement");
+  assert.equal(merge([1, 2, 1], 2, 20), false);
 });
 
 Deno.test("an acknowledgement before its data doesn't count for order", () => {
@@ -64,7 +64,7 @@ Deno.test("a clock counts immediately if all earlier segments have arrived", () 
   const matrix = new AckMatrix(0, 2);
   matrix.accept(1, 1, 12);
   matrix.merge(1, Uint32Array.of(0, 1), 2, 40);
-  matrix.merge(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, came later.
+  matrix.merge(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, arrived later.
   assert.ok(matrix.isPast(1, 15));
   assert.equal(matrix.isPast(1, 40), false);
 });
@@ -76,10 +76,10 @@ Deno.test("a group of one is past everything and has everything", () => {
   assert.equal(matrix.stable(0), 1);
 });
 
-// --- against a naive matrix, in a history that can happen
+// --- comparison with a naive matrix, on feasible histories
 
 /** A sender's state when it sends a frame. */
-interface Said {
+interface SentFrame {
   readonly acks: Uint32Array;
   readonly sent: number;
   readonly clock: number;
@@ -88,7 +88,7 @@ interface Said {
 /** A sender that stamps its segments and reports its state, as in the protocol. */
 class Sender {
   readonly stamps: number[] = [];
-  readonly said: Said[] = [];
+  readonly said: SentFrame[] = [];
   readonly #acks: Uint32Array;
   #clock = 0;
 
@@ -116,15 +116,15 @@ class Sender {
 
 /** Remembers all inputs, and recomputes each answer from them. */
 class NaiveAckMatrix {
-  readonly #heard: { from: number; said: Said }[] = [];
+  readonly #receivedFrames: { from: number; said: SentFrame }[] = [];
   readonly #accepted: number[];
 
   constructor(readonly self: number, readonly size: number, readonly senders: Sender[]) {
     this.#accepted = new Array(size).fill(0);
   }
 
-  hear(from: number, said: Said): void {
-    this.#heard.push({ from, said });
+  hear(from: number, sentFrames: SentFrame): void {
+    this.#receivedFrames.push({ from, said: sentFrames });
   }
 
   accept(from: number): void {
@@ -133,7 +133,9 @@ class NaiveAckMatrix {
 
   acknowledged(q: number, p: number): number {
     if (q === this.self) return this.#accepted[p]!;
-    const values = this.#heard.flatMap(({ from, said }) => from === q ? [said.acks[p]!] : []);
+    const values = this.#receivedFrames.flatMap(({ from, said: sentFrames }) =>
+      from === q ? [sentFrames.acks[p]!] : []
+    );
     return Math.max(0, ...values);
   }
 
@@ -145,15 +147,17 @@ class NaiveAckMatrix {
   /** The best clock of q with all segments before it accepted, or the last accepted stamp. */
   past(q: number): number {
     if (q === this.self) return Infinity;
-    const clocks = this.#heard.flatMap(({ from, said }) =>
-      from === q && said.sent <= this.#accepted[q]! ? [said.clock] : []
+    const clocks = this.#receivedFrames.flatMap(({ from, said: sentFrames }) =>
+      from === q && sentFrames.sent <= this.#accepted[q]! ? [sentFrames.clock] : []
     );
     return Math.max(0, ...clocks, this.lastStamp(q));
   }
 
   /** Whether all segments sent before q's latest frame have arrived. */
   isComplete(q: number): boolean {
-    return this.#heard.every(({ from, said }) => from !== q || said.sent <= this.#accepted[q]!);
+    return this.#receivedFrames.every(({ from, said: sentFrames }) =>
+      from !== q || sentFrames.sent <= this.#accepted[q]!
+    );
   }
 
   stable(p: number): number {
@@ -176,7 +180,7 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
     const matrix = new AckMatrix(SELF, SIZE);
     const naive = new NaiveAckMatrix(SELF, SIZE, senders);
     for (const { act, process, elapsed, pick } of steps) {
-      const { stamps, said } = senders[process]!;
+      const { stamps, said: sentFrames } = senders[process]!;
       const received = matrix.own[process]!;
       if (act === "multicast") senders[process]!.multicast(elapsed);
       else if (act === "say") senders[process]!.say(process, elapsed - 1, pick);
@@ -184,12 +188,12 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
         matrix.accept(process, received + 1, stamps[received]!);
         matrix.applyPendingClock(process);
         naive.accept(process);
-      } else if (act === "hear" && said.length > 0) {
-        // Mostly a late one, sometimes an old one, sometimes one again.
-        const heard = said[Math.max(0, said.length - 1 - pick % 4)]!;
-        matrix.merge(process, heard.acks, heard.sent, heard.clock);
+      } else if (act === "hear" && sentFrames.length > 0) {
+        // Pick one of the last four frames, so that frames are reordered and duplicated.
+        const frame = sentFrames[Math.max(0, sentFrames.length - 1 - pick % 4)]!;
+        matrix.merge(process, frame.acks, frame.sent, frame.clock);
         matrix.applyPendingClock(process);
-        naive.hear(process, heard);
+        naive.hear(process, frame);
       }
       assertSame(matrix, naive);
     }
@@ -199,7 +203,7 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
     const pasts: number[] = [];
     for (let q = 0; q < SIZE; q++) {
       for (let p = 0; p < SIZE; p++) {
-        if (q === p) continue; // What an origin has of itself is never asked.
+        if (q === p) continue; // A sender's entry for itself is never read.
         const acknowledged = naive.acknowledged(q, p);
         assert.equal(matrix.acknowledged(q, p), acknowledged);
         assert.ok(acknowledged === 0 || matrix.has(q, p, acknowledged));

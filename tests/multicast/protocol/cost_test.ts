@@ -52,13 +52,16 @@ Deno.test("5 % loss on links of 10 ms delays deliveries by a few round trips at 
   assert.ok(mean < 45, `${mean} ms on average`);
   assert.ok(longest < 220, `${longest} ms at most`);
   // Each message travels two links, so a tenth of all is lost somewhere.
-  const again = retransmitted / messages;
-  assert.ok(again > 0.05 && again < 0.2, `${again} segments are sent again for each message`);
+  const retransmissionRate = retransmitted / messages;
+  assert.ok(
+    retransmissionRate > 0.05 && retransmissionRate < 0.2,
+    `${retransmissionRate} segments are sent again for each message`,
+  );
 });
 
 Deno.test("a lone message takes one datagram to each, and an acknowledgement of each to all", () => {
   for (const size of [2, 3, 5, 8]) {
-    const group = readyGroup({ size: size, fate: CLEAN });
+    const group = readyGroup({ size, fate: CLEAN });
     const before = group.datagrams;
     for (let seq = 1; seq <= 20; seq++) {
       group.members[0]!.process.multicast(textPayload(0, seq), group.now);
@@ -87,7 +90,7 @@ Deno.test("while one process is missing, the others send each other no hellos", 
   group.runUntil(() => false, 5000);
   const before = group.datagrams;
   group.runUntil(() => false, 10_000);
-  // Each of the nine says hello to it every 250 ms, and to nobody else.
+  // Each of the nine sends a hello to the missing process every 250 ms, and to no other.
   assert.equal(group.datagrams - before, 9 * 10_000 / 250);
 });
 
@@ -99,23 +102,23 @@ Deno.test("a round trip of five seconds is waited for, and nothing is sent twice
 
 /** A fault-free network that counts each sender's order segments. */
 function countingOrderSegments(size: number): { fate: Fate; ofProcess: number[]; sizes: number[] } {
-  const ofProcess: number[] = new Array(size).fill(0);
+  const countsByProcess: number[] = new Array(size).fill(0);
   const sizes: number[] = [];
   const fate: Fate = (from, to, _now, bytes) => {
     const frame = new Frame(size);
     const reading = new DatagramReader(77, to, size, SegmentKind.order).read(bytes, frame);
     assert.equal(reading, "frame");
-    // Of the copies to all others, one counts.
+    // Count only one of the copies of each multicast.
     const isFirstCopy = to === (from === 0 ? 1 : 0);
     if (frame.kind !== FrameKind.data || !isFirstCopy) return [10];
     for (const [i, kind] of frame.kinds.entries()) {
       if (kind !== SegmentKind.order) continue;
-      ofProcess[from]!++;
+      countsByProcess[from]!++;
       sizes.push(frame.payloads[i]!.length);
     }
     return [10];
   };
-  return { fate, ofProcess, sizes };
+  return { fate, ofProcess: countsByProcess, sizes };
 }
 
 function multicastMany(group: VirtualGroup, p: ProcessId, count: number): void {
@@ -124,43 +127,46 @@ function multicastMany(group: VirtualGroup, p: ProcessId, count: number): void {
   }
 }
 
-function allHave(group: VirtualGroup, count: number): boolean {
+function runUntilDelivered(group: VirtualGroup, count: number): boolean {
   return group.runUntil(() => group.members.every((m) => m.delivered.length === count), 10_000);
 }
 
 Deno.test("causal: a burst without deliveries in between takes one clock, and one only", () => {
-  const { fate, ofProcess, sizes } = countingOrderSegments(4);
-  const group = readyGroup({ size: 4, fate: fate, order: "causal" });
+  const { fate, ofProcess: countsByProcess, sizes } = countingOrderSegments(4);
+  const group = readyGroup({ size: 4, fate, order: "causal" });
   multicastMany(group, 0, 500);
-  assert.ok(allHave(group, 500));
+  assert.ok(runUntilDelivered(group, 500));
   assert.deepEqual(
-    ofProcess,
+    countsByProcess,
     [0, 0, 0, 0],
-    "who has delivered nothing of others has no clock to send",
+    "a process that has delivered nothing from others has no clock to send",
   );
   multicastMany(group, 1, 500);
-  assert.ok(allHave(group, 1000));
-  assert.deepEqual(ofProcess, [0, 1, 0, 0]);
+  assert.ok(runUntilDelivered(group, 1000));
+  assert.deepEqual(countsByProcess, [0, 1, 0, 0]);
   multicastMany(group, 1, 500);
-  assert.ok(allHave(group, 1500));
-  assert.deepEqual(ofProcess, [0, 1, 0, 0], "nothing has grown since");
+  assert.ok(runUntilDelivered(group, 1500));
+  assert.deepEqual(countsByProcess, [0, 1, 0, 0], "nothing has grown since");
   multicastMany(group, 2, 1);
-  assert.ok(allHave(group, 1501));
-  assert.deepEqual(ofProcess, [0, 1, 1, 0]);
+  assert.ok(runUntilDelivered(group, 1501));
+  assert.deepEqual(countsByProcess, [0, 1, 1, 0]);
   assert.deepEqual(sizes, [8, 16], "one entry, and then two: the entries that have grown");
 });
 
 Deno.test("sequencer: one order segment covers a whole turn, and its own messages need none", () => {
-  const { fate, ofProcess } = countingOrderSegments(4);
-  const group = readyGroup({ size: 4, fate: fate, order: "sequencer" });
+  const { fate, ofProcess: countsByProcess } = countingOrderSegments(4);
+  const group = readyGroup({ size: 4, fate, order: "sequencer" });
   multicastMany(group, 0, 500);
-  assert.ok(allHave(group, 500));
-  assert.deepEqual(ofProcess, [0, 0, 0, 0]);
+  assert.ok(runUntilDelivered(group, 500));
+  assert.deepEqual(countsByProcess, [0, 0, 0, 0]);
   for (const p of [1, 2, 3]) multicastMany(group, p, 300);
-  assert.ok(allHave(group, 1400));
-  const [words, ...others] = ofProcess;
+  assert.ok(runUntilDelivered(group, 1400));
+  const [orderSegments, ...others] = countsByProcess;
   assert.deepEqual(others, [0, 0, 0]);
-  assert.ok(words! > 0 && words! < 30, `${words} words for 900 messages`);
+  assert.ok(
+    orderSegments! > 0 && orderSegments! < 30,
+    `${orderSegments} order segments for 900 messages`,
+  );
 });
 
 Deno.test("fifo and causal deliver after one one-way delay, sequencer after two at most", () => {
@@ -168,7 +174,7 @@ Deno.test("fifo and causal deliver after one one-way delay, sequencer after two 
     const group = readyGroup({ size: 4, fate: CLEAN, order });
     for (let i = 0; i < 20; i++) {
       multicastMany(group, 1 + i % 3, 1);
-      assert.ok(allHave(group, i + 1));
+      assert.ok(runUntilDelivered(group, i + 1));
     }
     const latencies = latenciesMs(group);
     assert.equal(latencies.length, 80);
@@ -187,7 +193,7 @@ Deno.test("a lost datagram costs a stream a few round trips, however long acknow
     assert.ok(runLoad(group, { ...load, payload: () => new Uint8Array(1000) }));
     const { retransmitted } = group.members[1]!.process;
     assert.ok(retransmitted > 30, `only ${retransmitted} segments were lost`);
-    // It takes 58 ms without a loss; with each of them 25 ms longer it would take 500.
+    // The stream takes 58 ms without loss. If each loss cost 25 ms more, it would take 500 ms.
     assert.ok(group.now < 200, `${order}: ${group.now} ms`);
   }
 });

@@ -22,10 +22,10 @@ import {
   stopPayload,
 } from "../wire/datagram_fixture.ts";
 
-const SILENT = { send() {}, multicast() {}, multicasted() {}, received() {}, deliver() {} };
+const NULL_OUTBOX = { send() {}, multicast() {}, multicasted() {}, received() {}, deliver() {} };
 
 function readyProcess(order: Order): GroupProcess {
-  const process = new GroupProcess({ self: 0, size: 2, order, fragmentBytes: 1000 }, SILENT);
+  const process = new GroupProcess({ self: 0, size: 2, order, fragmentBytes: 1000 }, NULL_OUTBOX);
   process.receive(helloFrame(0, -1, FrameFlag.done), 0);
   assert.ok(process.ready);
   return process;
@@ -39,7 +39,7 @@ Deno.test("contradictory fragments are not reassembled", () => {
   assert.equal(process.deliveredCount, 0);
 });
 
-Deno.test("a clock near the highest possible is refused, and the group goes on", () => {
+Deno.test("a clock near the maximum is rejected, and the group continues", () => {
   const process = readyProcess("lamport");
   const message = (time: number) =>
     dataFrame({ acks: [0, 0], segments: [[time, SegmentKind.last, Uint8Array.of(1)]] });
@@ -62,7 +62,7 @@ Deno.test("a stop marker that names another number of messages is counted", () =
 type Positions = readonly (readonly [process: ProcessId, seq: number])[];
 
 /** Process 1 of three ready ones. The test supplies the frames of 0 and 2. */
-class Besieged {
+class AttackedProcess {
   readonly process: GroupProcess;
   readonly delivered: string[] = [];
   readonly #sent = [0, 0, 0];
@@ -71,20 +71,20 @@ class Besieged {
   constructor(order: Order) {
     const deliver = (sender: ProcessId, seq: number) =>
       void this.delivered.push(`${sender}:${seq}`);
-    const outbox = { ...SILENT, deliver };
+    const outbox = { ...NULL_OUTBOX, deliver };
     this.process = new GroupProcess({ self: 1, size: 3, order, fragmentBytes: 1000 }, outbox);
     for (const from of [0, 2]) this.process.receive(helloFrame(0, -1, FrameFlag.done, from), 0);
     this.#tick();
     assert.ok(this.process.ready);
   }
 
-  /** It multicasts a message. */
+  /** Multicasts a message. */
   multicast(): void {
     this.process.multicast(Uint8Array.of(1), this.#now);
     this.#tick();
   }
 
-  /** The next segment of `from` comes: a message, or positions. */
+  /** Receives the next segment of `from`: a message, or positions. */
   receive(from: ProcessId, positions?: Positions): void {
     const segment: Segment = positions === undefined
       ? [0, SegmentKind.last, Uint8Array.of(1)]
@@ -96,78 +96,78 @@ class Besieged {
 
   #tick(): void {
     this.process.tick(this.#now);
-    assert.ok(this.process.deadline > this.#now, "a turn comes to its end");
+    assert.ok(this.process.deadline > this.#now, "the tick leaves no work due");
     for (const p of this.process.waitingFor) assert.notEqual(p, 1, "nobody waits for itself");
     this.#now++;
   }
 }
 
 Deno.test("sequencer: order segments from other processes are ignored", () => {
-  const besieged = new Besieged("sequencer");
-  besieged.multicast();
-  besieged.receive(2, [[1, 1], [2, 1]]);
-  besieged.receive(2);
-  assert.deepEqual(besieged.delivered, []);
-  besieged.receive(0, [[2, 2], [1, 1]]);
-  assert.deepEqual(besieged.delivered, ["2:1", "1:1"]);
+  const victim = new AttackedProcess("sequencer");
+  victim.multicast();
+  victim.receive(2, [[1, 1], [2, 1]]);
+  victim.receive(2);
+  assert.deepEqual(victim.delivered, []);
+  victim.receive(0, [[2, 2], [1, 1]]);
+  assert.deepEqual(victim.delivered, ["2:1", "1:1"]);
 });
 
 Deno.test("sequencer: positions that go back or repeat cause no second delivery", () => {
-  const besieged = new Besieged("sequencer");
-  for (let i = 0; i < 3; i++) besieged.receive(2);
-  besieged.receive(0, [[2, 2], [2, 2], [2, 1], [2, 0]]);
-  besieged.receive(0, [[2, 1]]);
-  assert.deepEqual(besieged.delivered, ["2:1", "2:2"]);
-  besieged.receive(0, [[2, 3]]);
-  assert.deepEqual(besieged.delivered, ["2:1", "2:2", "2:3"]);
+  const victim = new AttackedProcess("sequencer");
+  for (let i = 0; i < 3; i++) victim.receive(2);
+  victim.receive(0, [[2, 2], [2, 2], [2, 1], [2, 0]]);
+  victim.receive(0, [[2, 1]]);
+  assert.deepEqual(victim.delivered, ["2:1", "2:2"]);
+  victim.receive(0, [[2, 3]]);
+  assert.deepEqual(victim.delivered, ["2:1", "2:2", "2:3"]);
 });
 
 Deno.test("sequencer: a position for the sequencer's own message is ignored", () => {
-  const besieged = new Besieged("sequencer");
-  besieged.receive(0, [[0, 1], [0, MAX_SEQ]]);
-  besieged.receive(0);
-  assert.deepEqual(besieged.delivered, ["0:1"]);
-  // So it is where it names what waits behind it.
-  besieged.receive(0, [[2, 1]]);
-  besieged.receive(0, [[0, 5]]);
-  besieged.receive(0);
-  besieged.receive(0);
-  besieged.receive(2);
-  assert.deepEqual(besieged.delivered, ["0:1", "2:1", "0:2", "0:3"]);
+  const victim = new AttackedProcess("sequencer");
+  victim.receive(0, [[0, 1], [0, MAX_SEQ]]);
+  victim.receive(0);
+  assert.deepEqual(victim.delivered, ["0:1"]);
+  // The same holds if the position refers to messages that are queued behind it.
+  victim.receive(0, [[2, 1]]);
+  victim.receive(0, [[0, 5]]);
+  victim.receive(0);
+  victim.receive(0);
+  victim.receive(2);
+  assert.deepEqual(victim.delivered, ["0:1", "2:1", "0:2", "0:3"]);
 });
 
 Deno.test("sequencer: a position for a message that was never multicast blocks the later ones", () => {
   for (const positions of [[[1, 2]], [[2, MAX_SEQ]]] satisfies Positions[]) {
-    const besieged = new Besieged("sequencer");
-    besieged.multicast();
-    besieged.receive(2);
-    besieged.receive(0, positions);
-    besieged.receive(0);
-    assert.deepEqual(besieged.delivered, positions[0]![0] === 1 ? ["1:1"] : ["2:1"]);
-    assert.deepEqual(besieged.process.waitingFor, positions[0]![0] === 1 ? [] : [2]);
+    const victim = new AttackedProcess("sequencer");
+    victim.multicast();
+    victim.receive(2);
+    victim.receive(0, positions);
+    victim.receive(0);
+    assert.deepEqual(victim.delivered, positions[0]![0] === 1 ? ["1:1"] : ["2:1"]);
+    assert.deepEqual(victim.process.waitingFor, positions[0]![0] === 1 ? [] : [2]);
   }
 });
 
 Deno.test("causal: an impossible clock blocks only its own sender", () => {
   for (const p of [0, 1, 2]) {
-    const besieged = new Besieged("causal");
-    besieged.receive(2, [[p, MAX_SEQ]]);
-    besieged.receive(2);
-    besieged.receive(0);
-    besieged.multicast();
-    assert.deepEqual(besieged.delivered, ["0:1", "1:1"]);
-    assert.deepEqual(besieged.process.waitingFor, p === 0 ? [0] : []);
+    const victim = new AttackedProcess("causal");
+    victim.receive(2, [[p, MAX_SEQ]]);
+    victim.receive(2);
+    victim.receive(0);
+    victim.multicast();
+    assert.deepEqual(victim.delivered, ["0:1", "1:1"]);
+    assert.deepEqual(victim.process.waitingFor, p === 0 ? [0] : []);
   }
 });
 
 Deno.test("causal: a clock that goes back, or says the same twice, changes nothing", () => {
-  const besieged = new Besieged("causal");
-  besieged.receive(0);
-  besieged.receive(0);
-  besieged.receive(2, [[0, 2], [0, 2], [0, 1], [0, 0]]);
-  besieged.receive(2, [[0, 1]]);
-  besieged.receive(2);
-  assert.deepEqual(besieged.delivered, ["0:1", "0:2", "2:1"]);
+  const victim = new AttackedProcess("causal");
+  victim.receive(0);
+  victim.receive(0);
+  victim.receive(2, [[0, 2], [0, 2], [0, 1], [0, 0]]);
+  victim.receive(2, [[0, 1]]);
+  victim.receive(2);
+  assert.deepEqual(victim.delivered, ["0:1", "0:2", "2:1"]);
 });
 
 for (const order of ["causal", "sequencer"] as const) {
@@ -178,20 +178,20 @@ for (const order of ["causal", "sequencer"] as const) {
     let delivered = 0;
     let steps = 0;
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 30 }), (siege) => {
-        const besieged = new Besieged(order);
-        for (const [from, said] of siege) {
-          if (from === 1) besieged.multicast();
-          else besieged.receive(from, said);
+      fc.property(fc.array(step, { maxLength: 30 }), (attack) => {
+        const victim = new AttackedProcess(order);
+        for (const [from, forgedPositions] of attack) {
+          if (from === 1) victim.multicast();
+          else victim.receive(from, forgedPositions);
         }
         const last = [0, 0, 0];
         for (
-          const [sender, seq] of besieged.delivered.map((entry) => entry.split(":").map(Number))
+          const [sender, seq] of victim.delivered.map((entry) => entry.split(":").map(Number))
         ) {
           assert.equal(seq, ++last[sender!]!);
         }
-        delivered += besieged.delivered.length;
-        steps += siege.length;
+        delivered += victim.delivered.length;
+        steps += attack.length;
       }),
       { numRuns: 2000 },
     );

@@ -14,7 +14,7 @@ function fragments(payload: Uint8Array, fragmentBytes: number): Uint8Array[] {
   return [...splitIntoFragments(payload, fragmentBytes)];
 }
 
-/** What comes out when a message goes in fragment by fragment: nothing before the last. */
+/** Feeds a message's fragments to the reassembler, and asserts that only the last completes it. */
 function reassemble(reassembler: Reassembler, pieces: readonly Uint8Array[]): Uint8Array | null {
   for (const piece of pieces.slice(0, -1)) assert.equal(reassembler.add(more, piece), null);
   return reassembler.add(last, pieces.at(-1)!);
@@ -36,7 +36,7 @@ Deno.test("a message is split into fragments of the requested size, the last one
   }
 });
 
-Deno.test("pieces are views: nothing is copied", () => {
+Deno.test("fragments are subarrays: nothing is copied", () => {
   const payload = bytes(25);
   for (const piece of fragments(payload, 10)) assert.equal(piece.buffer, payload.buffer);
 });
@@ -51,7 +51,7 @@ Deno.test("a message is reassembled unchanged, whatever its size", () => {
   }
 });
 
-Deno.test("messages follow each other without a trace of the one before", () => {
+Deno.test("consecutive messages don't affect each other", () => {
   const message = fc.tuple(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 1, max: 50 }));
   fc.assert(fc.property(fc.array(message, { maxLength: 20 }), (messages) => {
     const reassembler = new Reassembler();

@@ -36,12 +36,12 @@ for (const order of ORDERS) {
         loss,
         duplicate: seed % 3 === 0 ? 0 : random.between(0, 0.5),
       });
-      const fate: Fate = (...args) => {
+      const networkModel: Fate = (...args) => {
         const delays = network(...args);
         if (delays.length === 0) lost++;
         return delays;
       };
-      const group = new VirtualGroup({ size, order, fate });
+      const group = new VirtualGroup({ size, order, fate: networkModel });
       const payload = seed % 5 === 0
         ? (p: ProcessId, seq: number) => LARGE.map((byte) => byte + p + seq)
         : textPayload;
@@ -53,30 +53,34 @@ for (const order of ORDERS) {
 
 Deno.test("a message that is lost to one process only is not overtaken there by the next one", () => {
   let dropped = 0;
-  const fate: Fate = (from, to, _now, bytes) => {
+  const networkModel: Fate = (from, to, _now, bytes) => {
     const isFirst = from === 0 && to === 2 && peek(bytes, to, 3).firstSeq === 1 &&
       carriesData(peek(bytes, to, 3));
     if (!isFirst || dropped > 0) return [1];
     dropped++;
     return [];
   };
-  const group = runAndJudge({ size: 3, fate }, { messages: 2, senders: [0], intervalMs: [5, 5] });
+  const group = runAndJudge({ size: 3, fate: networkModel }, {
+    messages: 2,
+    senders: [0],
+    intervalMs: [5, 5],
+  });
   assert.equal(dropped, 1);
   assert.deepEqual(deliveries(group)[2], ["0:1", "0:2"]);
 });
 
 Deno.test("an acknowledgement that overtakes its sender's earlier message doesn't count for order", () => {
   // Process 1's first message takes a second to process 2; its acknowledgements take a millisecond.
-  const fate: Fate = (from, to, _now, bytes) => {
+  const networkModel: Fate = (from, to, _now, bytes) => {
     if (from !== 1 || to !== 2) return [1];
     return [carriesData(peek(bytes, to, 3)) ? 1000 : 1];
   };
-  runAndJudge({ size: 3, fate }, { messages: 3, intervalMs: [1, 4] });
+  runAndJudge({ size: 3, fate: networkModel }, { messages: 3, intervalMs: [1, 4] });
 });
 
 Deno.test("lost acknowledgements lead to retransmission, and never to a second delivery", () => {
   let lost = 0;
-  const fate: Fate = (from, to, now, bytes) => {
+  const networkModel: Fate = (from, to, now, bytes) => {
     const frame = peek(bytes, to, 3);
     if (from === 1 && frame.kind === FrameKind.data && !carriesData(frame) && now < 300) {
       lost++;
@@ -84,39 +88,39 @@ Deno.test("lost acknowledgements lead to retransmission, and never to a second d
     }
     return [1];
   };
-  const group = runAndJudge({ size: 3, fate }, { messages: 5, senders: [0] });
+  const group = runAndJudge({ size: 3, fate: networkModel }, { messages: 5, senders: [0] });
   assert.ok(lost > 0);
   assert.ok(group.members[0]!.process.retransmitted > 0);
 });
 
 Deno.test("a third party's lost acknowledgement is requested by the process that needs it", () => {
-  // B's frames to C are lost for a second; A hears everything and has no reason to send again.
-  const fate: Fate = (from, to, now, bytes) => {
+  // B's frames to C are lost for a second. A receives everything and has no reason to resend.
+  const networkModel: Fate = (from, to, now, bytes) => {
     const isLost = from === 1 && to === 2 && now < 1000 &&
       peek(bytes, to, 3).kind === FrameKind.data;
     return isLost ? [] : [1];
   };
-  const group = runAndJudge({ size: 3, fate }, { messages: 1, senders: [0] });
+  const group = runAndJudge({ size: 3, fate: networkModel }, { messages: 1, senders: [0] });
   assert.equal(group.members[0]!.process.retransmitted, 0);
   assert.ok(group.now < 3000, `it took ${group.now} ms`);
 });
 
 Deno.test("an acknowledgement may arrive before the message that it is for", () => {
-  const fate: Fate = (from, to) => [from === 0 && to === 2 ? 200 : 1];
-  runAndJudge({ size: 3, fate }, { messages: 4, senders: [0] });
+  const networkModel: Fate = (from, to) => [from === 0 && to === 2 ? 200 : 1];
+  runAndJudge({ size: 3, fate: networkModel }, { messages: 4, senders: [0] });
 });
 
 Deno.test("duplicate hellos, and data before the handshake is done, change nothing", () => {
-  // Process 2 hears no hello for half a second, and gets data from processes that are ready.
-  const fate: Fate = (_from, to, now, bytes) => {
+  // Process 2 receives no hello for half a second, and gets data from processes that are ready.
+  const networkModel: Fate = (_from, to, now, bytes) => {
     const isHello = peek(bytes, to, 3).kind === FrameKind.hello;
     if (isHello && to === 2 && now < 500) return now > 20 && now < 40 ? [1, 2, 3] : [];
     return isHello ? [1, 5] : [1];
   };
-  runAndJudge({ size: 3, fate }, { messages: 5, intervalMs: [0, 0] });
+  runAndJudge({ size: 3, fate: networkModel }, { messages: 5, intervalMs: [0, 0] });
 });
 
-Deno.test("a process that comes late is waited for, by name, and misses nothing", () => {
+Deno.test("a process that starts late is reported as awaited, and misses nothing", () => {
   const group = new VirtualGroup({ size: 3, fate: PERFECT });
   group.members[1]!.paused = true;
   assert.equal(runLoad(group, { messages: 2 }, 5000), false);
@@ -128,11 +132,11 @@ Deno.test("a process that comes late is waited for, by name, and misses nothing"
 
 Deno.test("a stop marker that is lost is sent again, and one that comes twice counts once", () => {
   let stops = 0;
-  const fate: Fate = (_from, to, _now, bytes) => {
+  const networkModel: Fate = (_from, to, _now, bytes) => {
     if (!peek(bytes, to, 3).kinds.includes(2)) return [1];
     return ++stops <= 4 ? [] : [1, 2, 50];
   };
-  runAndJudge({ size: 3, fate }, { messages: 3 });
+  runAndJudge({ size: 3, fate: networkModel }, { messages: 3 });
   assert.ok(stops > 4);
 });
 
@@ -163,10 +167,10 @@ Deno.test("a pause of five seconds delays delivery, is reported by name, and vio
   assert.deepEqual(deliveries(group), [["0:1"], ["0:1"], ["0:1"], ["0:1"]]);
 });
 
-Deno.test("a link that is dead in one direction for ten seconds heals without a trace", () => {
-  const fate: Fate = (from, to, now) =>
+Deno.test("a link that is down in one direction for ten seconds recovers completely", () => {
+  const networkModel: Fate = (from, to, now) =>
     from === 0 && to === 1 && now > 50 && now < 10_000 ? [] : [1];
-  runAndJudge({ size: 3, fate }, { messages: 30 });
+  runAndJudge({ size: 3, fate: networkModel }, { messages: 30 });
 });
 
 Deno.test("groups of one and of two, one sender, and no message at all terminate", () => {
@@ -208,12 +212,12 @@ Deno.test("process numbers break ties between equal timestamps, identically ever
 
 Deno.test("nothing is delivered before every member is known to have it", () => {
   // Process 2 gets nothing at all; the others must not deliver without it.
-  const fate: Fate = (_from, to, _now, bytes) =>
+  const networkModel: Fate = (_from, to, _now, bytes) =>
     to === 2 && peek(bytes, to, 3).kind === FrameKind.data ? [] : [1];
-  const group = new VirtualGroup({ size: 3, fate });
+  const group = new VirtualGroup({ size: 3, fate: networkModel });
   assert.equal(runLoad(group, { messages: 3 }, 5000), false);
   assert.deepEqual(deliveries(group), [[], [], []]);
-  // Their own, and for 0 and 1 each other's and those of process 2.
+  // Each holds back its own messages; 0 and 1 also hold back those of the two others.
   assert.deepEqual(group.members.map(({ process }) => process.undeliveredCount), [9, 9, 3]);
 });
 
@@ -225,8 +229,8 @@ for (const order of ORDERS) {
 }
 
 Deno.test("delivery takes two one-way delays of the slowest link, and little more", () => {
-  const fate: Fate = (from, to) => [from + to === 1 ? 10 : 100];
-  const group = readyGroup({ size: 3, fate });
+  const networkModel: Fate = (from, to) => [from + to === 1 ? 10 : 100];
+  const group = readyGroup({ size: 3, fate: networkModel });
   const start = group.now;
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   assert.ok(group.runUntil(() => group.members.every((m) => m.delivered.length === 1), 5000));
@@ -234,8 +238,8 @@ Deno.test("delivery takes two one-way delays of the slowest link, and little mor
 });
 
 Deno.test("one far too short round-trip sample is soon corrected", () => {
-  // One message is acknowledged immediately, and all others after 40 ms. In a former bug, every
-  // later message was then retransmitted several times, so none gave a new sample.
+  // One message is acknowledged immediately, and all others after 40 ms. If every later message
+  // were then retransmitted, none would give a new sample.
   let isFast = false;
   const group = readyGroup({ size: 2, fate: () => [isFast ? 0 : 20] });
   const sender = group.members[0]!.process;
@@ -276,10 +280,10 @@ Deno.test("a dead process is retried with backoff, indefinitely", () => {
 
 Deno.test("a process that replies but can't help is not asked as fast as it replies", () => {
   // Process 0 reaches only 2, and dies. 2 then waits for 1 to have a message that no process can
-  // send it any more. Swarm seed 5036 sent 1,300 datagrams a second here, forever.
-  const fate: Fate = (from, to, _now, bytes) =>
+  // send it any more, and must back off instead of probing forever at full speed.
+  const networkModel: Fate = (from, to, _now, bytes) =>
     from === 0 && to === 1 && carriesData(peek(bytes, to, 3)) ? [] : [1];
-  const group = readyGroup({ size: 3, fate });
+  const group = readyGroup({ size: 3, fate: networkModel });
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
   assert.ok(group.runUntil(() => group.members[2]!.journal.length > 0, 1000));
   group.members[0]!.paused = true;
@@ -292,11 +296,11 @@ Deno.test("a process that replies but can't help is not asked as fast as it repl
 });
 
 Deno.test("a stream's memory at the receivers is bounded, and it resumes when there is room", () => {
-  // Process 2 hears nothing of process 1 and so can deliver nothing of process 0 either.
-  let isDead = true;
-  const fate: Fate = (from, to, _now, bytes) =>
-    isDead && from === 1 && to === 2 && peek(bytes, to, 3).kind === FrameKind.data ? [] : [1];
-  const group = readyGroup({ size: 3, maxDatagramBytes: 60_000, fate });
+  // Process 2 receives nothing from process 1, so it can't deliver process 0's messages either.
+  let isLinkDown = true;
+  const networkModel: Fate = (from, to, _now, bytes) =>
+    isLinkDown && from === 1 && to === 2 && peek(bytes, to, 3).kind === FrameKind.data ? [] : [1];
+  const group = readyGroup({ size: 3, maxDatagramBytes: 60_000, fate: networkModel });
   const [{ process: sender }, , stuck] = group.members as [VirtualMember, unknown, VirtualMember];
   let multicast = 0;
   group.runUntil(() => {
@@ -305,15 +309,15 @@ Deno.test("a stream's memory at the receivers is bounded, and it resumes when th
     }
     return false;
   }, 2000);
-  assert.equal(stuck.journal.length, 32_768, "so many are held back, and no more");
+  assert.equal(stuck.journal.length, 32_768, "exactly the limit is held back");
   assert.ok(multicast > 32_768);
   assert.equal(stuck.delivered.length, 0);
 
-  isDead = false;
+  isLinkDown = false;
   assert.ok(group.runUntil(() => stuck.delivered.length > 0, 2000));
   const resumed = group.now;
   assert.ok(group.runUntil(() => stuck.delivered.length === multicast, 60_000));
-  // It asks for what it dropped as soon as there is room, and waits for no timeout.
+  // The receiver requests the dropped segments as soon as it has room, without a timeout.
   assert.ok(group.now - resumed < 16, `it took ${group.now - resumed} ms`);
 });
 
@@ -342,7 +346,7 @@ Deno.test("a multicast for which there is no room is refused whole, and changes 
   const group = readyGroup({ size: 2, fate: PERFECT });
   const [{ process, journal }, other] = group.members as [VirtualMember, VirtualMember];
   other.paused = true;
-  // Each takes a segment, although the group is not writable any more; three are left.
+  // Each message takes a slot, even when the group isn't writable. Three slots remain.
   for (let seq = 1; seq <= 32_765; seq++) process.multicast(textPayload(0, seq), group.now);
   assert.equal(process.writable, false);
   const fourFragments = new Uint8Array(5000);
@@ -367,8 +371,8 @@ Deno.test(
   "none: a process delivers its own messages immediately, drops duplicates, and keeps arrival " +
     "order",
   () => {
-    const fate: Fate = (from, to) => from === 0 && to === 1 ? [50, 60] : [1, 2];
-    const group = runAndJudge({ size: 3, order: "none", fate }, {
+    const networkModel: Fate = (from, to) => from === 0 && to === 1 ? [50, 60] : [1, 2];
+    const group = runAndJudge({ size: 3, order: "none", fate: networkModel }, {
       messages: 3,
       senders: [0, 2],
       intervalMs: [1, 1],
@@ -379,31 +383,35 @@ Deno.test(
 );
 
 Deno.test("none: a run with losses ends by itself, and what is lost stays lost", () => {
-  const fate: Fate = (from, to, _now, bytes) =>
+  const networkModel: Fate = (from, to, _now, bytes) =>
     from === 0 && to === 1 && peek(bytes, to, 2).kind === FrameKind.bestEffort ? [] : [1];
-  const group = runAndJudge({ size: 2, order: "none", fate }, { messages: 4 }, "none");
+  const group = runAndJudge(
+    { size: 2, order: "none", fate: networkModel },
+    { messages: 4 },
+    "none",
+  );
   assert.deepEqual(deliveries(group)[1], ["1:1", "1:2", "1:3", "1:4"]);
 });
 
 Deno.test("no process multicasts before all have heard from all", () => {
   // Process 0 hears all and is heard by all, but 2 never hears 1.
-  let isDead = true;
+  let isLinkDown = true;
   const group = new VirtualGroup({
     size: 3,
-    fate: (from, to) => isDead && from === 1 && to === 2 ? [] : [1],
+    fate: (from, to) => isLinkDown && from === 1 && to === 2 ? [] : [1],
   });
   assert.equal(runLoad(group, { messages: 1 }, 5000), false);
   assert.deepEqual(group.members.map((m) => m.process.state), Array(3).fill("handshake"));
   assert.deepEqual(group.members.map((m) => m.process.waitingFor), [[2], [2], [1]]);
-  isDead = false;
+  isLinkDown = false;
   runAndJudge(group, { messages: 1 });
 });
 
 Deno.test("a message that one member is missing waits, although the one before it is delivered", () => {
   // Process 2 has only the first; its clock is past the second one's stamp nevertheless.
-  const fate: Fate = (from, to, _now, bytes) =>
+  const networkModel: Fate = (from, to, _now, bytes) =>
     from === 0 && to === 2 && peek(bytes, to, 3).times.includes(2) ? [] : [1];
-  const group = readyGroup({ size: 3, fate });
+  const group = readyGroup({ size: 3, fate: networkModel });
   const sender = group.members[0]!.process;
   sender.multicast(textPayload(0, 1), group.now);
   sender.tick(group.now);
@@ -414,32 +422,32 @@ Deno.test("a message that one member is missing waits, although the one before i
 });
 
 Deno.test("a finished process is not complete before all others have finished", () => {
-  // Process 2 has everything, but hears no acknowledgement of 1 and so can't deliver.
-  let isDeaf = true;
-  const fate: Fate = (from, to, _now, bytes) => {
+  // Process 2 has everything, but gets no acknowledgement from 1 and so can't deliver.
+  let dropsAcks = true;
+  const networkModel: Fate = (from, to, _now, bytes) => {
     const frame = peek(bytes, to, 3);
-    return isDeaf && from === 1 && to === 2 && frame.acks[0]! > 0 ? [] : [1];
+    return dropsAcks && from === 1 && to === 2 && frame.acks[0]! > 0 ? [] : [1];
   };
-  const group = new VirtualGroup({ size: 3, fate });
+  const group = new VirtualGroup({ size: 3, fate: networkModel });
   assert.equal(runLoad(group, { messages: 1, senders: [0] }, 5000), false);
   const processes = group.members.map((m) => m.process);
   assert.deepEqual(processes.map((p) => p.finished), [true, true, false]);
   assert.deepEqual(processes.map((p) => p.complete), [false, false, false]);
   assert.deepEqual(processes.map((p) => p.state), ["waiting", "waiting", "waiting"]);
   assert.deepEqual(processes.map((p) => p.waitingFor), [[2], [2], [1]]);
-  isDeaf = false;
+  dropsAcks = false;
   assert.ok(group.runUntil(() => processes.every((p) => p.complete), 5000));
   assert.deepEqual(group.violations, []);
 });
 
 Deno.test("none: messages that the stop marker overtook are awaited until no more arrive", () => {
   // Each message takes 80 ms more than the one before; the last is lost.
-  const fate: Fate = (_from, to, _now, bytes) => {
+  const networkModel: Fate = (_from, to, _now, bytes) => {
     const { kind, bestEffortSeq } = peek(bytes, to, 2);
     if (kind !== FrameKind.bestEffort) return [1];
     return bestEffortSeq === 6 ? [] : [80 * bestEffortSeq];
   };
-  const group = new VirtualGroup({ size: 2, order: "none", fate });
+  const group = new VirtualGroup({ size: 2, order: "none", fate: networkModel });
   const processes = group.members.map((m) => m.process);
   assert.ok(group.runUntil(() => processes.every((p) => p.ready), 1000));
   for (let seq = 1; seq <= 6; seq++) processes[0]!.multicast(textPayload(0, seq), group.now);
@@ -447,7 +455,7 @@ Deno.test("none: messages that the stop marker overtook are awaited until no mor
   for (const process of processes) process.stop(group.now);
   assert.ok(group.runUntil(() => processes[1]!.finished, 10_000));
   assert.deepEqual(deliveries(group)[1], ["0:1", "0:2", "0:3", "0:4", "0:5"]);
-  assert.equal(group.now - start, 5 * 80 + 1000, "a second after the last that came");
+  assert.equal(group.now - start, 5 * 80 + 1000, "a second after the last arrival");
   assert.ok(group.runUntil(() => processes.every((p) => p.complete), 10_000));
 });
 

@@ -46,7 +46,7 @@ function* randomRuns(count: number): Generator<VirtualGroup> {
   }
 }
 
-/** What 0 multicasts reaches 1 fast and 2 slowly; 1 answers, and the answer is at 2 before it. */
+/** 0's multicast reaches 1 quickly and 2 slowly. 1 answers, and the answer reaches 2 first. */
 function answerFirst(): VirtualGroup {
   const group = readyGroup({ size: 3, fate: (from, to) => [from === 0 && to === 2 ? 500 : 1] });
   multicast(group, 0);
@@ -93,7 +93,7 @@ class LoneOrdering implements SegmentSink {
     this.delivered.push(sender);
   }
 
-  /** A request of `sender`, stamped `time`, comes in. */
+  /** Receives a request from `sender` with timestamp `time`. */
   request(sender: ProcessId, time: number): void {
     const seq = ++this.#sent[sender]!;
     this.ackMatrix.accept(sender, seq, time);
@@ -107,14 +107,14 @@ class LoneOrdering implements SegmentSink {
     this.ordering.advance();
   }
 
-  /** A message of `from` comes in that was sent at `clock`. */
+  /** Receives a message that `from` sent at `clock`. */
   hear(from: ProcessId, clock: number): void {
     this.ackMatrix.merge(from, this.#acks[from]!, this.#sent[from]!, clock);
     this.ackMatrix.applyPendingClock(from);
     this.ordering.advance();
   }
 
-  /** `from` says that it has the first `count` requests of `sender`, and nothing about its clock. */
+  /** `from` acknowledges the first `count` requests of `sender`, without advancing its clock. */
   acknowledge(from: ProcessId, sender: ProcessId, count: number): void {
     this.#acks[from]![sender] = count;
     this.hear(from, 0);
@@ -282,7 +282,7 @@ Deno.test("Ordering the Events Totally: ⇒ is not the only order; it depends on
 // --- Ordering the Events Totally: the mutual exclusion algorithm
 
 Deno.test("Mutual exclusion, assumption: messages between two processes arrive as they were sent", () => {
-  // 1's request ⟨1,1⟩ is overtaken by what 1 says later; only FIFO links make the latter count.
+  // 1's request ⟨1,1⟩ is overtaken by 1's later frames, which must not count until it arrives.
   const group = readyGroup({
     size: 3,
     fate: (from, to, _now, bytes) => {
@@ -327,13 +327,13 @@ Deno.test("Mutual exclusion, rule 2: a receiver acknowledges a request, with a l
     },
   });
   requested = true;
-  const begin = group.now;
+  const startAt = group.now;
   multicast(group, 0);
   assert.ok(group.runUntil(() => answers.length === 2, 1000));
   const time = spaceTime(group).multicastOf("0:1").time;
   for (const [i, { from, at, clock, has }] of answers.entries()) {
     assert.deepEqual([from, has], [i + 1, 1]);
-    assert.ok(at <= begin + 30 + 2, "nearly at once: an answer may wait a little for others");
+    assert.ok(at <= startAt + 30 + 2, "nearly at once: an answer may wait a little for others");
     assert.ok(clock > time);
   }
 });
@@ -385,7 +385,7 @@ Deno.test("Mutual exclusion, rule 5(ii): every process must have been heard from
 });
 
 Deno.test("Mutual exclusion, rule 5(ii): later means later than ⟨T, p⟩, not than T alone", () => {
-  // What 1 sends after ⟨5,1⟩ has a higher time, so nothing of 1 can come before ⟨5,0⟩ any more.
+  // 1's messages after ⟨5,1⟩ have higher times, so none of them can precede ⟨5,0⟩.
   const lone = new LoneOrdering(2, 3);
   lone.request(0, 5);
   lone.acknowledge(1, 0, 1);
@@ -450,12 +450,12 @@ Deno.test("State machines: the failure of a single process halts the system", ()
  * 0 is ahead in logical time, by what it has received of 2, and multicasts A. A person calls another
  * one, who multicasts B at 1, where nothing of 2 has arrived.
  */
-function telephoneCall(hear: (group: VirtualGroup) => void): string[] {
+function telephoneCall(duringCall: (group: VirtualGroup) => void): string[] {
   const group = readyGroup({ size: 3, fate: (from, to) => [from === 2 && to === 1 ? 400 : 50] });
   for (let i = 0; i < 5; i++) multicast(group, 2, "earlier");
   assert.ok(group.runUntil(() => group.members[0]!.journal.length === 5, 1000));
   multicast(group, 0, "A");
-  hear(group);
+  duringCall(group);
   multicast(group, 1, "B");
   assert.ok(group.runUntil(() => group.members.every((m) => m.delivered.length === 7), 5000));
   const logs = group.members.map(({ delivered }) => delivered.map((entry) => entry.split(":")[2]!));

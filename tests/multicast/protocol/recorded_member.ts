@@ -31,18 +31,18 @@ export interface GroupSettings {
 export interface MemberWorld {
   readonly now: Millis;
   readonly members: readonly RecordedMember[];
-  /** Puts a datagram on its way to each of these processes. */
+  /** Sends a datagram to each of these processes. */
   transmit(from: ProcessId, to: readonly ProcessId[], bytes: Uint8Array): void;
   /** Reports a violated invariant. */
-  violate(what: string): void;
+  violate(description: string): void;
 }
 
 /** A process that remembers its multicasts, so that all deliveries can be compared with them. */
-class RememberingProcess extends GroupProcess {
+class RecordingProcess extends GroupProcess {
   readonly payloads: Uint8Array[] = [];
 
   override multicast(payload: Uint8Array, now: Millis): number {
-    // Before, since some orders deliver the message at once.
+    // Record the payload first, since some orders deliver the message immediately.
     this.payloads[this.multicastCount] = payload.slice();
     return super.multicast(payload, now);
   }
@@ -51,7 +51,7 @@ class RememberingProcess extends GroupProcess {
 /** One process and what it has done. */
 export class RecordedMember implements GroupOutbox {
   readonly self: ProcessId;
-  readonly process: RememberingProcess;
+  readonly process: RecordingProcess;
   readonly journal: Journal;
   readonly #world: MemberWorld;
   readonly #reader: DatagramReader;
@@ -66,14 +66,14 @@ export class RecordedMember implements GroupOutbox {
     this.#writer = new DatagramWriter(run, maxDatagramBytes);
     const fragmentBytes = maxDatagramBytes - headerBytes(size);
     const options: GroupOptions = { self, size, order, fragmentBytes };
-    this.process = new RememberingProcess(options, this, parts);
+    this.process = new RecordingProcess(options, this, parts);
   }
 
-  /** Takes a datagram in. Returns what it was; `refused` is one that no member can have sent. */
+  /** Handles a datagram and returns the result; `refused` means that the protocol rejected it. */
   receive(bytes: Uint8Array): ReadResult | "refused" {
     const frame = new Frame(this.#world.members.length);
-    const reading = this.#reader.read(bytes, frame);
-    if (reading !== "frame") return reading;
+    const result = this.#reader.read(bytes, frame);
+    if (result !== "frame") return result;
     return this.process.receive(frame, this.#world.now) ? "frame" : "refused";
   }
 

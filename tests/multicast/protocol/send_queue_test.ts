@@ -14,18 +14,18 @@ Deno.test("unsettled messages are multicast again in each view, once and in orde
     let count = 0;
     let settled = 0;
     let inView = 0;
-    for (const each of steps) {
-      if (each.type === "push") {
+    for (const action of steps) {
+      if (action.type === "push") {
         assert.equal(queue.push(Uint8Array.of(count & 0xff)), ++count);
-      } else if (each.type === "take" && inView < count) {
+      } else if (action.type === "take" && inView < count) {
         assert.deepEqual(queue.take(), Uint8Array.of(inView++ & 0xff));
-      } else if (each.type === "settle") {
+      } else if (action.type === "settle") {
         // A state transfer can settle messages that are still waiting, or that were never queued.
-        settled += each.more;
+        settled += action.more;
         inView = Math.max(inView, settled);
         count = Math.max(count, settled);
         queue.settle(settled);
-      } else if (each.type === "view") {
+      } else if (action.type === "view") {
         queue.rewind();
         inView = settled;
       }

@@ -13,7 +13,7 @@ export interface SpaceTimeEvent {
   readonly kind: "multicast" | "receive";
   /** `0:3` is message 3 of process 0. */
   readonly message: string;
-  /** What the process's logical clock said. */
+  /** The process's logical time. */
   readonly time: number;
 }
 
@@ -22,31 +22,31 @@ export class SpaceTime {
   readonly events: readonly SpaceTimeEvent[];
   /** The same, process by process, in the order in which they happened there. */
   readonly byProcess: readonly (readonly SpaceTimeEvent[])[];
-  readonly #after: Map<SpaceTimeEvent, Set<SpaceTimeEvent>>;
+  readonly #successors: Map<SpaceTimeEvent, Set<SpaceTimeEvent>>;
 
   constructor(journals: readonly Journal[]) {
     this.byProcess = journals.map(eventsOf);
     this.events = this.byProcess.flat();
-    this.#after = new Map(this.events.map((event) => [event, this.#reach(event)]));
+    this.#successors = new Map(this.events.map((event) => [event, this.#reachableFrom(event)]));
   }
 
-  /** a → b? */
+  /** Whether a → b. */
   readonly happenedBefore = (a: SpaceTimeEvent, b: SpaceTimeEvent): boolean =>
-    this.#after.get(a)!.has(b);
+    this.#successors.get(a)!.has(b);
 
   /** The multicast of `message`. */
   readonly multicastOf = (message: string): SpaceTimeEvent =>
     this.events.find((event) => event.kind === "multicast" && event.message === message)!;
 
   /** Everything that follows from `a` by the steps (i) and (ii), any number of them: (iii). */
-  #reach(a: SpaceTimeEvent): Set<SpaceTimeEvent> {
+  #reachableFrom(a: SpaceTimeEvent): Set<SpaceTimeEvent> {
     const reached = new Set<SpaceTimeEvent>();
-    const open = [a];
-    for (let event = open.pop(); event !== undefined; event = open.pop()) {
+    const pending = [a];
+    for (let event = pending.pop(); event !== undefined; event = pending.pop()) {
       for (const next of this.#steps(event)) {
         if (reached.has(next)) continue;
         reached.add(next);
-        open.push(next);
+        pending.push(next);
       }
     }
     return reached;
@@ -54,8 +54,8 @@ export class SpaceTime {
 
   /** (i): the next event of the same process. (ii): the receipts of the message that was sent. */
   #steps(event: SpaceTimeEvent): SpaceTimeEvent[] {
-    const own = this.byProcess[event.process]!;
-    const next = own[own.indexOf(event) + 1];
+    const processEvents = this.byProcess[event.process]!;
+    const next = processEvents[processEvents.indexOf(event) + 1];
     const receipts = event.kind === "receive"
       ? []
       : this.events.filter(({ kind, message }) => kind === "receive" && message === event.message);

@@ -34,13 +34,13 @@ const RUN = 77;
 
 /** One process and what it has done. */
 export class VirtualMember extends RecordedMember {
-  /** Its deliveries: `0:1:hello` is message 1 of process 0 and how it begins. */
+  /** The deliveries: `0:1:hello` is message 1 of process 0, with the start of its payload. */
   readonly delivered: string[] = [];
   /** The datagrams in flight to it. */
   readonly arrivals = new DueQueue<Arrival>();
-  /** While true, nothing comes in and no time passes for it. */
+  /** A paused process neither receives nor ticks. */
   paused = false;
-  /** When the test wants to act for it. */
+  /** When the test next acts on this process. */
   wakeAt: Millis = Infinity;
   malformed = 0;
 
@@ -56,11 +56,11 @@ export class VirtualGroup implements MemberWorld {
   datagrams = 0;
   /** The invariants that have been violated. */
   readonly violations: string[] = [];
-  #fate: Fate;
+  #networkModel: Fate;
   #sequence = 0;
 
   constructor(options: VirtualGroupOptions) {
-    this.#fate = options.fate;
+    this.#networkModel = options.fate;
     const settings = { run: RUN, order: "lamport", maxDatagramBytes: 1400, ...options } as const;
     this.members = Array.from(
       { length: options.size },
@@ -71,15 +71,15 @@ export class VirtualGroup implements MemberWorld {
   transmit(from: ProcessId, receivers: readonly ProcessId[], bytes: Uint8Array): void {
     for (const to of receivers) {
       this.datagrams++;
-      for (const delay of this.#fate(from, to, this.now, bytes)) {
+      for (const delay of this.#networkModel(from, to, this.now, bytes)) {
         const at = this.now + delay;
         this.members[to]!.arrivals.push(at, { at, sequence: this.#sequence++, to, bytes });
       }
     }
   }
 
-  violate(what: string): void {
-    this.violations.push(what);
+  violate(description: string): void {
+    this.violations.push(description);
   }
 
   /** Runs until `condition` holds. Returns false if `limitMs` of virtual time pass first. */
@@ -92,7 +92,7 @@ export class VirtualGroup implements MemberWorld {
       const next = this.#nextTime();
       if (next > end) return false;
       this.now = Math.max(this.now, next);
-      this.#arrive();
+      this.#deliverArrivals();
     }
   }
 
@@ -100,12 +100,14 @@ export class VirtualGroup implements MemberWorld {
     if (!member.paused && member.process.deadline <= this.now) member.process.tick(this.now);
   }
 
-  /** A process that is complete implies that all are finished. */
+  /** Checks that no process is complete before all have finished. */
   #checkComplete(): void {
-    const early = this.members.findIndex(({ process }) => process.complete);
-    if (early === -1) return;
-    const working = this.members.findIndex(({ process }) => !process.finished);
-    if (working !== -1) this.violate(`${early} is complete before ${working} has finished`);
+    const completeProcess = this.members.findIndex(({ process }) => process.complete);
+    if (completeProcess === -1) return;
+    const unfinishedProcess = this.members.findIndex(({ process }) => !process.finished);
+    if (unfinishedProcess !== -1) {
+      this.violate(`${completeProcess} is complete before ${unfinishedProcess} has finished`);
+    }
   }
 
   #nextTime(): Millis {
@@ -118,7 +120,7 @@ export class VirtualGroup implements MemberWorld {
   }
 
   /** Datagrams that arrive meanwhile wait for the next turn. */
-  #arrive(): void {
+  #deliverArrivals(): void {
     const due: Arrival[] = [];
     for (const { paused, arrivals } of this.members) {
       while (!paused && arrivals.nextDue <= this.now) due.push(arrivals.pop()!);
@@ -158,26 +160,26 @@ export interface Load {
 }
 
 /**
- * Lets the processes multicast and stop, until all of them are complete. Returns whether they come
- * to that within `limitMs` of virtual time.
+ * Lets the processes multicast and stop, until all are complete. Returns whether that happens
+ * within `limitMs` of virtual time.
  */
 export function runLoad(group: VirtualGroup, load: Load, limitMs: Millis = 600_000): boolean {
   const { messages, intervalMs: [min, max] = [0, 10], seed = 1, payload = textPayload } = load;
   const random = new Random([seed, 99]);
   const senders = load.senders ?? group.members.map((_, p) => p);
-  const left = group.members.map((_, p) => senders.includes(p) ? messages : 0);
+  const remainingCounts = group.members.map((_, p) => senders.includes(p) ? messages : 0);
   const nextAt = group.members.map(() => random.between(min, max));
   const stopped = group.members.map(() => false);
   return group.runUntil(() => {
     for (const [p, member] of group.members.entries()) {
       const { process } = member;
       if (member.paused) continue;
-      while (left[p]! > 0 && process.writable && group.now >= nextAt[p]!) {
-        process.multicast(payload(p, messages - --left[p]!), group.now);
+      while (remainingCounts[p]! > 0 && process.writable && group.now >= nextAt[p]!) {
+        process.multicast(payload(p, messages - --remainingCounts[p]!), group.now);
         nextAt[p] = group.now + random.between(min, max);
       }
       member.wakeAt = nextAt[p]!;
-      if (left[p] === 0 && process.ready && !stopped[p]) {
+      if (remainingCounts[p] === 0 && process.ready && !stopped[p]) {
         stopped[p] = true;
         process.stop(group.now);
       }
@@ -191,7 +193,7 @@ export function textPayload(sender: ProcessId, seq: number): Uint8Array {
   return new TextEncoder().encode(`${sender}:${seq}`);
 }
 
-/** The journals as the checkers want them. */
+/** Returns the group's journals, for the checkers. */
 export function runOf(group: VirtualGroup): Run {
   return {
     processes: group.members.length,
@@ -203,7 +205,7 @@ export function runOf(group: VirtualGroup): Run {
 /** Every datagram takes a millisecond. */
 export const PERFECT: Fate = () => [1];
 
-/** A group that has shaken hands. */
+/** Returns a group that has completed its handshake. */
 export function readyGroup(options: VirtualGroupOptions): VirtualGroup {
   const group = new VirtualGroup(options);
   assert.ok(group.runUntil(() => group.members.every((m) => m.process.ready), 1000));

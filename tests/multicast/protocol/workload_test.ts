@@ -92,7 +92,7 @@ Deno.test("after a long pause the catch-up burst covers at most 50 ms", () => {
   assert.equal(burst, 6);
 });
 
-Deno.test("a schedule never asks for more than was ordered, however late the process is", () => {
+Deno.test("a schedule never exceeds its message count, however late the process is", () => {
   const delays = fc.infiniteStream(fc.nat(200));
   fc.assert(fc.property(fc.nat(30), delays, (messages, lateness) => {
     const workload = makeWorkload({ messages });

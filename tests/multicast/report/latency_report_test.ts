@@ -64,7 +64,7 @@ Deno.test("a sender's own deliveries are separate from the others in its locatio
     ["us", "us", 1, 2, 2, 2, 1],
     ["us", "itself", 1, 0, 0, 0, null],
   ]);
-  assert.equal(report!.floorMs, 60, "there and back between 0 and 2");
+  assert.equal(report!.floorMs, 60, "from 0 to 2 and back");
 });
 
 Deno.test("the floor depends only on the senders", () => {
@@ -83,13 +83,13 @@ Deno.test("the floor depends only on the senders", () => {
 });
 
 Deno.test("there are no pairwise latencies with more than 20 locations", () => {
-  const crowd = runOf(["m1+0 d0:1+1", ...Array.from({ length: 20 }, () => "r0:1+2 d0:1+3")]);
+  const largeRun = runOf(["m1+0 d0:1+1", ...Array.from({ length: 20 }, () => "r0:1+2 d0:1+3")]);
   const pairsOf = (locations: string[]) =>
-    latencyReport({ run: crowd, latencyOf: "last-delivery", locations, delays: null })!.pairs
+    latencyReport({ run: largeRun, latencyOf: "last-delivery", locations, delays: null })!.pairs
       .length;
-  const own = Array.from({ length: 21 }, (_, process) => `p${process}`);
-  assert.equal(pairsOf(own), 0);
-  assert.equal(pairsOf(own.with(20, "p19")), 20);
+  const locationsPerProcess = Array.from({ length: 21 }, (_, process) => `p${process}`);
+  assert.equal(pairsOf(locationsPerProcess), 0);
+  assert.equal(pairsOf(locationsPerProcess.with(20, "p19")), 20);
 });
 
 Deno.test("across machines, only latencies on a single clock are reported", () => {
@@ -141,12 +141,12 @@ Deno.test("the floor is a sender's delay to one process, plus that one's delay t
 
 Deno.test("there and back may take different times", () => {
   const delays = [[null, 1, 2], [10, null, 30], [4, 5, null]];
-  assert.equal(latencyFloor(delays, [0]), 31, "to 1, and its word to 2");
+  assert.equal(latencyFloor(delays, [0]), 31, "to 1, and its acknowledgement to 2");
   assert.equal(latencyFloor(delays, [1]), 35, "to 2, and back");
   assert.equal(latencyFloor(delays, [2]), 35, "to 1, and back");
 });
 
-Deno.test("links that aren't known are left out", () => {
+Deno.test("unknown links are ignored", () => {
   assert.equal(latencyFloor([[null, 31], [null, null]], [0, 1]), null);
   assert.equal(latencyFloor([[null, 31, null], [3, null, null], [null, null, null]], [0]), 34);
   assert.equal(latencyFloor([[null]], [0]), null);
@@ -173,9 +173,9 @@ Deno.test("emulated delays are taken as they are, others from logs with one cloc
   assert.match(ESTIMATED.origin!, /shortest time/);
   const { delays, origin } = reportedLinks(exchange, "last-delivery", EMULATED);
   assert.deepEqual([delays, origin], [EMULATED, "minimum of the emulated delays"]);
-  const apart = reportedLinks(exchange, "own-delivery", EMULATED);
-  assert.deepEqual(apart.delays, EMULATED);
-  assert.match(apart.origin!, /on top of the real network/);
+  const acrossMachines = reportedLinks(exchange, "own-delivery", EMULATED);
+  assert.deepEqual(acrossMachines.delays, EMULATED);
+  assert.match(acrossMachines.origin!, /on top of the real network/);
   assert.deepEqual(reportedLinks(exchange, "own-delivery", null), { delays: null, origin: null });
   assert.deepEqual(
     reportedLinks(runOf(["m1", "r0:1"]), "last-delivery", null),

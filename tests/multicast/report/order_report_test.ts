@@ -61,7 +61,7 @@ Deno.test("a short run is in the report as a whole", async () => {
   ]);
 });
 
-Deno.test("of a run without logs there is no picture", async () => {
+Deno.test("a run without logs has no charts", async () => {
   const { log, matrix, latency } = await report(runOf([null, null]));
   assert.deepEqual([log, matrix, latency], [null, null, null]);
 });
@@ -75,7 +75,7 @@ Deno.test("a long run's report has its beginning, or the events around the first
 
   const broken = [verdict("causal", false, at(9)), verdict("total", true, at(8999))];
   const { log, matrix } = await report(run, ...broken);
-  assert.equal(log!.first, 10_000, "there is no more after it");
+  assert.equal(log!.first, 10_000, "the window can't start later");
   assert.deepEqual(log!.deliveredBefore, [2500, 2500]);
   assert.equal(matrix!.first, 5000);
   const [, other] = await unpackMatrix(matrix!, 2);

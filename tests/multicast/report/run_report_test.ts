@@ -4,9 +4,9 @@ import { summarizeRuns } from "../../../src/multicast/report/run_summary.ts";
 import type { ReportedProperty, RunEvent } from "../../../src/report/run_event.ts";
 import { formatRuns } from "../../../src/report/run_table.ts";
 
-const PLAIN = { bold: same, dim: same, red: same, green: same };
+const PLAIN = { bold: identity, dim: identity, red: identity, green: identity };
 
-function same(text: string): string {
+function identity(text: string): string {
   return text;
 }
 
@@ -73,14 +73,14 @@ bytes per message               167       167
 });
 
 Deno.test("rates have a row where they were measured, and unknown latencies a dash", () => {
-  const judged = run("lamport", {
+  const measuredRun = run("lamport", {
     datagrams: null,
     bytes: null,
     latencyMs: null,
     latencyOf: "own-delivery",
     deliveredPerSecond: 123_456,
   });
-  const table = formatRuns([judged], PLAIN);
+  const table = formatRuns([measuredRun], PLAIN);
   assert.match(table, /latency p50 +-\n/);
   assert.match(table, /delivered per second +123,456\n/);
   assert.doesNotMatch(table, /datagrams/);
@@ -118,21 +118,21 @@ Deno.test("a run with a measured rate has a table of paths, bottlenecks first", 
 
 Deno.test("a machine that slept during a run is mentioned below its latencies", () => {
   const table = formatRuns([run("fifo", { clockJumpMs: 5_400_000 }), run("causal")], PLAIN);
-  const said = table.split("\n").slice(-1);
-  assert.deepEqual(said, [
+  const lastLines = table.split("\n").slice(-1);
+  assert.deepEqual(lastLines, [
     "fifo: a machine's clock jumped by 5,400 s, because it was set or the machine slept. " +
     "Latencies measured then may be wrong by as much.",
   ]);
 });
 
 Deno.test("a busy machine is blamed for what it dropped, if anything is missing", () => {
-  const of = (facts: Partial<RunEvent>) => formatRuns([run("none", facts)], PLAIN);
+  const formatRun = (facts: Partial<RunEvent>) => formatRuns([run("none", facts)], PLAIN);
   assert.match(
-    of({ lost: 40, overflowed: 1234 }),
+    formatRun({ lost: 40, overflowed: 1234 }),
     /^none: the machine was too busy: 1,234 datagra/m,
   );
-  assert.doesNotMatch(of({ lost: 40 }), /too busy/);
-  assert.doesNotMatch(of({ lost: 0, overflowed: 3 }), /too busy/);
+  assert.doesNotMatch(formatRun({ lost: 40 }), /too busy/);
+  assert.doesNotMatch(formatRun({ lost: 0, overflowed: 3 }), /too busy/);
 });
 
 Deno.test("values that are unknown without logs are shown as a dash, and left out of the summary", () => {
@@ -243,7 +243,7 @@ Deno.test("deliveries that were pending at the end aren't called lost", () => {
 });
 
 Deno.test("a violation comes first, and disorder isn't explained by the order that violated its promise", () => {
-  const broken = (order: string, ...names: ReportedProperty[]) =>
+  const violatingRun = (order: string, ...names: ReportedProperty[]) =>
     run(order, {
       messages: 16_667,
       rounds: 16_667,
@@ -254,11 +254,11 @@ Deno.test("a violation comes first, and disorder isn't explained by the order th
         ...Object.fromEntries(names.map((name) => [name, "violated" as const])),
       },
     });
-  assert.deepEqual(summarizeRuns([broken("lamport", "total")]), [
+  assert.deepEqual(summarizeRuns([violatingRun("lamport", "total")]), [
     "With lamport, a promised property was violated: total.",
     "With lamport, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
-  assert.deepEqual(summarizeRuns([broken("fifo", "fifo", "causal")]), [
+  assert.deepEqual(summarizeRuns([violatingRun("fifo", "fifo", "causal")]), [
     "With fifo, promised properties were violated: fifo and causal.",
     "With fifo, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
@@ -267,17 +267,20 @@ Deno.test("a violation comes first, and disorder isn't explained by the order th
   const [first, second] = summarizeRuns([{ ...DISORDER, demanded: ["total"] }]);
   assert.equal(first, "With none, a checked property was violated: total.");
   assert.match(second!, /in its own order\.$/, "which is what it promises");
-  assert.deepEqual(summarizeRuns([{ ...broken("none", "total"), demanded: ["fifo"] }]).length, 1);
+  assert.deepEqual(
+    summarizeRuns([{ ...violatingRun("none", "total"), demanded: ["fifo"] }]).length,
+    1,
+  );
 });
 
 Deno.test("the summary says how many messages a latency covers, if not all", () => {
-  const some = { ...DISORDER, messages: 30_000, latencyMessages: 6343 };
+  const partial = { ...DISORDER, messages: 30_000, latencyMessages: 6343 };
   assert.equal(
-    summarizeRuns([some, run("lamport")]).at(-1),
+    summarizeRuns([partial, run("lamport")]).at(-1),
     "For none, this counts only the 6,343 of 30,000 messages that everybody delivered.",
   );
   assert.match(
-    formatRuns([some, run("lamport")], PLAIN),
+    formatRuns([partial, run("lamport")], PLAIN),
     /the last process's delivery, counting only messages that got that far: 6,343 of 30,000 with none$/,
   );
 });

@@ -1,4 +1,4 @@
-/** Reads what was written for ShiViz, and refuses what ShiViz refuses. */
+/** Parses ShiViz exports, and rejects the input that ShiViz rejects. */
 
 import assert from "node:assert/strict";
 
@@ -36,7 +36,7 @@ function readExecution(content: string, pattern: RegExp): ShivizEvent[] {
   return events;
 }
 
-/** Own counters are 1, 2, 3...; whatever a clock counts is there. */
+/** Checks that each host counts 1, 2, 3..., and that clocks refer only to existing events. */
 function check(events: readonly ShivizEvent[]): void {
   const counts = new Map<string, number>();
   for (const { host, clock } of events) {

@@ -68,7 +68,7 @@ Deno.test("several runs are separated, and share the event limit", () => {
   assert.deepEqual(read, [["none", 2400], ["causal", 60], ["lamport", 2540]]);
 });
 
-Deno.test("a long run is cut to a beginning without missing causes", () => {
+Deno.test("a long run is truncated without missing causes", () => {
   const { text, runs } = exportShiviz([shivizRun(cleanRun(2000))]);
   assert.deepEqual(runs, [{ title: "lamport", events: SHIVIZ_EVENTS_MAX, total: 12_000 }]);
   const [events] = readShiviz(text).values();

@@ -48,99 +48,99 @@ import {
 import type { Health } from "./member.ts";
 import { type Datagram, World } from "./world.ts";
 
-/** A command prints the lines that it returns behind what happened in consequence. */
-type Command = (world: World, words: readonly string[]) => readonly string[] | void;
+/** A command returns lines, which are printed after the events that it caused. */
+type Command = (world: World, args: readonly string[]) => readonly string[] | void;
 
 const COMMANDS: Readonly<Record<string, Command>> = {
   ready(world) {
     const done = () => world.members.every(({ process }) => process.ready);
     const quiet = () => done() && world.underWay.every(({ held }) => held);
-    const begin = world.now;
+    const startAt = world.now;
     world.flow(10_000, quiet);
     world.takeNotes();
     world.renumber();
-    if (quiet()) return [`all are ready after ${describeMs(world.now - begin)}`];
-    return [`not ready after ${describeMs(world.now - begin)}`, ...waiting(world)];
+    if (quiet()) return [`all are ready after ${describeMs(world.now - startAt)}`];
+    return [`not ready after ${describeMs(world.now - startAt)}`, ...describeWaiting(world)];
   },
-  run(world, words) {
-    const begin = world.now;
+  run(world, args) {
+    const startAt = world.now;
     const arrived = world.arrived;
-    world.flow(duration(words[0]));
+    world.flow(duration(args[0]));
     const actions = world.takeNotes().filter(({ weight }) => weight === "action");
-    const summary = `${world.arrived - arrived} datagrams in ${describeMs(world.now - begin)}`;
+    const summary = `${world.arrived - arrived} datagrams in ${describeMs(world.now - startAt)}`;
     return [
-      ...actions.map(({ at, text }) => `+${describeMs(at - begin)}: ${text}`),
+      ...actions.map(({ at, text }) => `+${describeMs(at - startAt)}: ${text}`),
       summary,
-      ...waiting(world),
+      ...describeWaiting(world),
     ];
   },
-  tick(world, words) {
-    const begin = world.now;
-    world.tick(duration(words[0]));
-    return world.takeNotes().map(({ at, text }) => `+${describeMs(at - begin)}: ${text}`);
+  tick(world, args) {
+    const startAt = world.now;
+    world.tick(duration(args[0]));
+    return world.takeNotes().map(({ at, text }) => `+${describeMs(at - startAt)}: ${text}`);
   },
 
-  multicast(world, words) {
-    if (words.length < 2) throw new SyntaxError("A process and a text are expected");
-    world.multicast(member(world, words[0]), words.slice(1).map(payload));
+  multicast(world, args) {
+    if (args.length < 2) throw new SyntaxError("A process and a text are expected");
+    world.multicast(member(world, args[0]), args.slice(1).map(payload));
   },
-  stop(world, words) {
-    for (const stopping of members(world, words)) {
+  stop(world, args) {
+    for (const stopping of members(world, args)) {
       world.note("detail", `${stopping.self} stops`);
       stopping.process.stop(world.now);
       world.endTurn([stopping]);
     }
   },
 
-  receive(world, words) {
-    const all = words.length === 1 && words[0] === "all";
-    for (const datagram of all ? [...world.underWay] : datagrams(world, words)) {
+  receive(world, args) {
+    const all = args.length === 1 && args[0] === "all";
+    for (const datagram of all ? [...world.underWay] : datagrams(world, args)) {
       if (world.members[datagram.to]?.health === "paused") {
         throw new RangeError(`Process ${datagram.to} is paused and receives nothing`);
       }
       world.receive(datagram);
     }
   },
-  drop(world, words) {
-    const dropped = datagrams(world, words);
+  drop(world, args) {
+    const dropped = datagrams(world, args);
     world.underWay = world.underWay.filter((datagram) => !dropped.includes(datagram));
     return dropped.map(({ number, to }) => `#${number} to ${to} is lost`);
   },
-  duplicate(world, words) {
-    return datagrams(world, words).map((datagram) => {
+  duplicate(world, args) {
+    return datagrams(world, args).map((datagram) => {
       const number = world.copy(datagram, datagram.bytes);
       return `#${number} is a copy of #${datagram.number}`;
     });
   },
-  hold(world, words) {
-    return datagrams(world, words).map((datagram) => {
+  hold(world, args) {
+    return datagrams(world, args).map((datagram) => {
       datagram.held = true;
       return `#${datagram.number} to ${datagram.to} takes long`;
     });
   },
-  block(world, words) {
-    for (const [from, to] of links(world.members.length, words)) world.blocked.add(`${from}>${to}`);
+  block(world, args) {
+    for (const [from, to] of links(world.members.length, args)) world.blocked.add(`${from}>${to}`);
     return [`links that lose everything: ${[...world.blocked].join(", ")}`];
   },
   heal(world) {
     world.blocked.clear();
     return ["all links work again"];
   },
-  forge(world, words) {
-    const [datagram] = datagrams(world, words.slice(0, 1));
-    const number = world.copy(datagram!, forge(datagram!, words.slice(1), world.settings));
-    return [`#${number} looks like #${datagram!.number} with ${words.slice(1).join(", ")}`];
+  forge(world, args) {
+    const [datagram] = datagrams(world, args.slice(0, 1));
+    const number = world.copy(datagram!, forge(datagram!, args.slice(1), world.settings));
+    return [`#${number} looks like #${datagram!.number} with ${args.slice(1).join(", ")}`];
   },
-  cut(world, words) {
-    const [datagram] = datagrams(world, words.slice(0, 1));
-    const length = wholeNumber(words[1], 0, datagram!.bytes.length);
+  cut(world, args) {
+    const [datagram] = datagrams(world, args.slice(0, 1));
+    const length = wholeNumber(args[1], 0, datagram!.bytes.length);
     const number = world.copy(datagram!, datagram!.bytes.slice(0, length));
     return [`#${number} is the first ${length} bytes of #${datagram!.number}`];
   },
 
-  pause: (world, words) => become(world, words, "paused", "is paused"),
-  resume: (world, words) => become(world, words, "up", "goes on"),
-  crash: (world, words) => become(world, words, "crashed", "crashes"),
+  pause: (world, args) => setHealth(world, args, "paused", "is paused"),
+  resume: (world, args) => setHealth(world, args, "up", "goes on"),
+  crash: (world, args) => setHealth(world, args, "crashed", "crashes"),
 
   flight(world) {
     if (world.underWay.length === 0) return ["nothing is under way"];
@@ -152,16 +152,16 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   status: (world) => world.members.map(({ status }) => status),
   log,
-  judge(world, words) {
-    if (words.length > 1 || (words.length === 1 && words[0] !== "sorted")) {
-      throw new SyntaxError(`judge or judge sorted is expected, not judge ${words.join(" ")}`);
+  judge(world, args) {
+    if (args.length > 1 || (args.length === 1 && args[0] !== "sorted")) {
+      throw new SyntaxError(`judge or judge sorted is expected, not judge ${args.join(" ")}`);
     }
-    if (words.length === 1) return describeVerdicts(sortedAtEnd(world.run));
+    if (args.length === 1) return describeVerdicts(sortedAtEnd(world.run));
     return [...log(world), ...describeVerdicts(world.run)];
   },
 };
 
-/** Carries out scenarios' commands, one after the other. */
+/** Executes a scenario's commands in order. */
 export class Interpreter {
   #world: World | null = null;
   #runs = 0;
@@ -172,69 +172,69 @@ export class Interpreter {
   }
 
   /**
-   * Carries out one command and returns what it prints.
+   * Executes one command and returns its output.
    *
-   * @throws {SyntaxError} There is no such command, or a word of it is wrong.
-   * @throws {RangeError} It names a process or a datagram that isn't there.
+   * @throws {SyntaxError} The command is unknown, or an argument is invalid.
+   * @throws {RangeError} It names a process or a datagram that doesn't exist.
    */
   execute(line: string): string[] {
-    const [name = "", ...words] = splitWords(line);
-    if (name === "group") return this.#group(words);
+    const [name = "", ...args] = splitWords(line);
+    if (name === "group") return this.#group(args);
     const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     if (command === undefined) {
       const names = ["group", ...Object.keys(COMMANDS)].join(", ");
       throw new SyntaxError(`There is no command ${name}; there are ${names}`);
     }
     if (this.#world === null) throw new SyntaxError("A scenario begins with the command group");
-    const printed = command(this.#world, words) ?? [];
+    const printed = command(this.#world, args) ?? [];
     const lines = [...this.#world.takeNotes().map(({ text }) => text), ...printed];
     return lines.length > 0 ? lines : ["nothing happens"];
   }
 
-  #group(words: readonly string[]): string[] {
-    if (words.at(-1) === "ready") {
-      return [...this.#group(words.slice(0, -1)), ...this.execute("ready")];
+  #group(args: readonly string[]): string[] {
+    if (args.at(-1) === "ready") {
+      return [...this.#group(args.slice(0, -1)), ...this.execute("ready")];
     }
-    const size = wholeNumber(words[0], 1, 64);
-    const order = ORDERS.find((known) => known === words[1]);
+    const size = wholeNumber(args[0], 1, 64);
+    const order = ORDERS.find((known) => known === args[1]);
     if (order === undefined) {
-      throw new SyntaxError(`An order of ${ORDERS.join(", ")} is expected, not ${words[1]}`);
+      throw new SyntaxError(`An order of ${ORDERS.join(", ")} is expected, not ${args[1]}`);
     }
-    const settings = { run: ++this.#runs, size, order, maxDatagramBytes: datagramBytes(words[2]) };
+    const settings = { run: ++this.#runs, size, order, maxDatagramBytes: datagramBytes(args[2]) };
     if (this.#world === null) this.#world = new World(settings);
     else this.#world.begin(settings);
     return [`a group of ${size}, order ${order}, run ${settings.run}`];
   }
 }
 
-function datagramBytes(word: string | undefined): number {
-  if (word === undefined) return 1400;
-  const [name, value] = word.split("=");
-  if (name !== "datagrams") throw new SyntaxError(`datagrams=N is expected, not ${word}`);
+function datagramBytes(arg: string | undefined): number {
+  if (arg === undefined) return 1400;
+  const [name, value] = arg.split("=");
+  if (name !== "datagrams") throw new SyntaxError(`datagrams=N is expected, not ${arg}`);
   return wholeNumber(value, 200, 60_000);
 }
 
-/** What each process has delivered, in one line where that is the same everywhere. */
+/** Formats each process's deliveries, in one line if they are all the same. */
 function log({ members }: World): string[] {
   const logs = members.map(({ log }) => log.join(" ") || "nothing");
   if (new Set(logs).size === 1) return [`all delivered ${logs[0]}`];
   return logs.map((log, p) => `${p} delivered ${log}`);
 }
 
-function become(
+function setHealth(
   world: World,
-  words: readonly string[],
+  args: readonly string[],
   health: Health,
   verb: string,
 ): readonly string[] {
-  const changed = members(world, words);
-  for (const one of changed) one.health = health;
+  const changed = members(world, args);
+  for (const target of changed) target.health = health;
   world.endTurn(changed);
   return changed.map(({ self }) => `${self} ${verb}`);
 }
 
 /** Describes each blocked process, and the processes that it waits for. */
-function waiting(world: World): string[] {
+function describeWaiting(world: World): string[] {
   return world.members.flatMap(({ self, health, process }) =>
     health === "up" && process.waitingFor.length > 0
       ? [`${self} waits for ${process.waitingFor.join(", ")}`]
@@ -242,29 +242,29 @@ function waiting(world: World): string[] {
   );
 }
 
-/** What can be forged, and how the value gets into a data frame. */
+/** The fields of a data frame that can be forged, and their setters. */
 const FIELDS: Readonly<Record<string, (frame: Frame, value: string) => void>> = {
-  clock: (frame, value) => frame.clock = any(value),
-  sent: (frame, value) => frame.sent = any(value),
-  time: (frame, value) => frame.times[0] = any(value),
-  segment: (frame, value) => frame.firstSeq = any(value),
+  clock: (frame, value) => frame.clock = parseNumber(value),
+  sent: (frame, value) => frame.sent = parseNumber(value),
+  time: (frame, value) => frame.times[0] = parseNumber(value),
+  segment: (frame, value) => frame.firstSeq = parseNumber(value),
   has: (frame, value) =>
     frame.acks.set(value.split(",").map((ack) => wholeNumber(ack, 0, 2 ** 32))),
 };
 
 /**
- * The bytes of `datagram` with some fields changed, such as `clock=7` or `has=1,0,0`.
+ * Returns the bytes of `datagram` with some fields changed, such as `clock=7` or `has=1,0,0`.
  *
  * @throws {SyntaxError} There is no such field.
- * @throws {TypeError} It is no datagram of this run with data in it.
+ * @throws {TypeError} The datagram isn't a data frame of this run.
  */
 export function forge(
   { bytes, to }: Datagram,
   changes: readonly string[],
   settings: GroupSettings,
 ): Uint8Array {
-  const [reading, frame] = readDatagram(bytes, to, settings);
-  if (reading !== "frame" || frame.kind !== FrameKind.data) {
+  const [result, frame] = readDatagram(bytes, to, settings);
+  if (result !== "frame" || frame.kind !== FrameKind.data) {
     throw new TypeError("Only a datagram with data in it can be forged");
   }
   for (const change of changes) {
@@ -279,7 +279,7 @@ export function forge(
   return forged;
 }
 
-function any(value: string): number {
+function parseNumber(value: string): number {
   const power = value.match(/^2\^(\d+)$/);
   return power ? 2 ** Number(power[1]) : wholeNumber(value, 0, Number.MAX_SAFE_INTEGER);
 }

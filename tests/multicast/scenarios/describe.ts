@@ -42,14 +42,14 @@ export function readDatagram(
   return [new DatagramReader(run, to, size, highestSegmentKind(order)).read(bytes, frame), frame];
 }
 
-/** What a datagram says, as its receiver `to` reads it. */
+/** Describes a datagram, as its receiver `to` decodes it. */
 export function describeDatagram(
   bytes: Uint8Array,
   to: ProcessId,
   settings: GroupSettings,
 ): string {
-  const [reading, frame] = readDatagram(bytes, to, settings);
-  if (reading !== "frame") return reading === "malformed" ? "malformed" : "of another run";
+  const [result, frame] = readDatagram(bytes, to, settings);
+  if (result !== "frame") return result === "malformed" ? "malformed" : "of another run";
   switch (frame.kind) {
     case FrameKind.hello:
       return describeHello(frame);
@@ -61,8 +61,8 @@ export function describeDatagram(
 }
 
 function describeHello({ flags }: Frame): string {
-  const said = flags & FrameFlag.done ? "hello, I have heard from all" : "hello";
-  return flags & FrameFlag.replyRequested ? `${said}; and you?` : said;
+  const greeting = flags & FrameFlag.done ? "hello, I have heard from all" : "hello";
+  return flags & FrameFlag.replyRequested ? `${greeting}; and you?` : greeting;
 }
 
 function describeBestEffort({ bestEffortSeq, fragment, fragments, payloads }: Frame): string {
@@ -105,7 +105,7 @@ function describeSegment(frame: Frame, i: number, order: Order): string {
   }
 }
 
-/** `after 1 of 0, 4 of 2` is a vector clock, `next up to 1 of 2` the sequencer's word. */
+/** `after 1 of 0, 4 of 2` is a vector clock, and `next up to 1 of 2` a sequencer's position. */
 function describePositions(payload: Uint8Array, order: Order): string {
   const positions = positionsOf(payload).map(([process, seq]) => `${seq} of ${process}`);
   return `${order === "causal" ? "after" : "next up to"} ${positions.join(", ")}`;
@@ -115,11 +115,11 @@ function describePositions(payload: Uint8Array, order: Order): string {
 export function describeVerdicts(run: Run): string[] {
   const { verdicts } = checkRun(run);
   const lines = (["holds", "inconclusive"] as const).flatMap((outcome) => {
-    const named = PROPERTIES.filter((property) =>
+    const properties = PROPERTIES.filter((property) =>
       // A scenario has a single view.
       property !== "views" && verdicts[property].outcome === outcome
     );
-    return named.length === 0 ? [] : [`${label(outcome)}: ${named.join(", ")}`];
+    return properties.length === 0 ? [] : [`${label(outcome)}: ${properties.join(", ")}`];
   });
   for (const property of PROPERTIES) {
     const { outcome, witness } = verdicts[property];
@@ -133,8 +133,8 @@ function label(outcome: Outcome): string {
 }
 
 /**
- * The journals as a program would have them that sorts its log before it shows it: each process's
- * deliveries by message number and sender.
+ * Returns the run with each process's deliveries sorted by message number and sender, as if a
+ * program sorted its log before printing it.
  */
 export function sortedAtEnd(run: Run): Run {
   const journals = new Map([...run.journals].map(([p, journal]) => [p, sortDeliveries(journal)]));

@@ -22,7 +22,7 @@ export class Member extends RecordedMember {
   #receivedCount = 0;
 
   constructor(world: World, self: ProcessId, settings: GroupSettings) {
-    // The real parts; a scenario's `status` looks at two of them.
+    // Uses the real components, and keeps the two that `status` inspects.
     let [ackMatrix, ordering]: [AckMatrix?, Ordering?] = [];
     super(world, self, settings, {
       ...GROUP_PARTS,
@@ -34,7 +34,7 @@ export class Member extends RecordedMember {
     this.#ordering = ordering!;
   }
 
-  /** One line: how far it is and whom it waits for. */
+  /** One line with the process's progress, and the processes that it waits for. */
   get status(): string {
     const { process, health } = this;
     if (health === "crashed") return `${this.self} crashed`;

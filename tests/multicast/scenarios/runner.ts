@@ -21,61 +21,64 @@ import { Interpreter } from "./commands.ts";
 import { type Block, formatTranscript, parseTranscript } from "./transcript.ts";
 import type { World } from "./world.ts";
 
-/** A scenario as it went. */
 export interface Played {
-  /** The file with the outputs that there really were. */
+  /** The scenario file with the actual outputs. */
   readonly text: string;
-  /** Where they differ from what was written down; empty if nowhere. */
+  /** The differences from the recorded outputs; empty if there are none. */
   readonly difference: string;
 }
 
 /**
  * Runs a scenario.
  *
- * @param name What errors call it.
- * @throws {Error} A command is wrong, with its line; or a promised property is violated.
+ * @param name The scenario's name in error messages.
+ * @throws {Error} A command is invalid, or a required property is violated.
  */
 export function play(name: string, text: string): Played {
   const interpreter = new Interpreter();
   const blocks: Block[] = [];
   const differences: string[] = [];
-  for (const block of at(name, () => parseTranscript(text))) {
+  for (const block of withLocation(name, () => parseTranscript(text))) {
     if (block.command === "") {
       blocks.push(block);
       continue;
     }
     // A second group ends the first, which nothing can change any more.
-    if (block.command.startsWith("group ")) assertPromises(name, block.line, interpreter.world);
+    if (block.command.startsWith("group ")) {
+      assertRequiredProperties(name, block.line, interpreter.world);
+    }
     const { line, command } = block;
-    const output = at(`${name}:${line}: ${command}`, () => interpreter.execute(command));
+    const output = withLocation(`${name}:${line}: ${command}`, () => interpreter.execute(command));
     blocks.push({ ...block, output });
     const difference = diffLines(block.output ?? [], output);
     if (difference !== "") {
       differences.push(`${name}:${block.line}: ${block.command}\n${difference}`);
     }
   }
-  assertPromises(name, blocks.at(-1)?.line ?? 1, interpreter.world);
+  assertRequiredProperties(name, blocks.at(-1)?.line ?? 1, interpreter.world);
   return { text: formatTranscript(blocks), difference: differences.join("\n\n") };
 }
 
-/** Does something; an error says where. */
-function at<T>(place: string, action: () => T): T {
+/** Runs an action, and prefixes its error with the location. */
+function withLocation<T>(location: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
-    throw new Error(`${place}: ${(error as Error).message}`, { cause: error });
+    throw new Error(`${location}: ${(error as Error).message}`, { cause: error });
   }
 }
 
-function assertPromises(name: string, line: number, world: World | null): void {
+function assertRequiredProperties(name: string, line: number, world: World | null): void {
   if (world === null) return;
   for (const { self, process } of world.members) {
     if (process.inconsistencies === 0) continue;
     throw new Error(`${name}:${line}: a stop marker overtook messages at process ${self}`);
   }
-  const broken = firstBroken(promised(world.settings.order), checkRun(world.run));
-  if (broken === null) return;
-  throw new Error(`${name}:${line}: ${broken.property} was violated: ${broken.witness!.sentence}`);
+  const violation = firstBroken(promised(world.settings.order), checkRun(world.run));
+  if (violation === null) return;
+  throw new Error(
+    `${name}:${line}: ${violation.property} was violated: ${violation.witness!.sentence}`,
+  );
 }
 
 /**

@@ -39,8 +39,8 @@ Deno.test("a missing recorded output is a difference, even if nothing happens", 
   assert.match(difference, /s\.txt:14: tick 1ms\n\+ nothing happens/);
 });
 
-/** A command that can't be carried out, and what must be said about it. */
-const WRONG: [command: string, message: RegExp][] = [
+/** Invalid commands, and their expected errors. */
+const INVALID_COMMANDS: [command: string, message: RegExp][] = [
   ["fly", /s\.txt:11: fly: There is no command fly; there are group, ready/],
   ["toString", /There is no command toString/],
   ["drop", /The number of a datagram is expected/],
@@ -61,13 +61,13 @@ const WRONG: [command: string, message: RegExp][] = [
   ["stop", /A process is expected/],
 ];
 
-for (const [command, message] of WRONG) {
+for (const [command, message] of INVALID_COMMANDS) {
   Deno.test(`a scenario that says ${command} fails, and the line is named`, () => {
     assert.throws(() => play("s.txt", `${SCENARIO}\n${command}\n----\n`), message);
   });
 }
 
-Deno.test("what crashed, is paused, has arrived or has no such field can't be acted on", () => {
+Deno.test("commands reject crashed or paused processes, repeated datagrams and unknown fields", () => {
   const scenario = `${SCENARIO}\nmulticast 0 "a"\n\n`;
   assert.throws(() => play("s.txt", `${scenario}crash 1\n\nstop 1\n`), /Process 1 has crashed/);
   assert.throws(() => play("s.txt", `${scenario}pause 1\n\nreceive 1\n`), /Process 1 is paused/);
@@ -81,7 +81,7 @@ Deno.test("a file that is no scenario is refused with its line", () => {
   assert.throws(() => play("s.txt", "ready\n----\n"), /s\.txt:1: ready: .* begins with .* group/);
 });
 
-Deno.test("what is parsed is written the same", () => {
+Deno.test("parsing and formatting round-trip", () => {
   const text = "# a\n# b\n\n# c\nready\n----\nx\n  y\n\nlog\n----\n";
   assert.equal(formatTranscript(parseTranscript(text)), text);
 });

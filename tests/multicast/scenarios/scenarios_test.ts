@@ -27,9 +27,9 @@ ioTest("every scenario runs as it is written", async (t) => {
     const file = new URL(name, FOLDER);
     const text = Deno.readTextFileSync(file);
     await t.step(`${name}: ${titleOf(text)}`, () => {
-      const played = play(name, text);
-      if (UPDATE && played.text !== text) Deno.writeTextFileSync(file, played.text);
-      else assert.ok(played.text === text, played.difference || `${name}: the layout differs`);
+      const result = play(name, text);
+      if (UPDATE && result.text !== text) Deno.writeTextFileSync(file, result.text);
+      else assert.ok(result.text === text, result.difference || `${name}: the layout differs`);
     });
   }
 });

@@ -12,9 +12,9 @@
  */
 
 /** The line between a command and its output. */
-const RULE = "----";
+const SEPARATOR = "----";
 
-/** What stands between two blank lines: comments, then at most one command with its output. */
+/** The text between two blank lines: comments, then at most one command with its output. */
 export interface Block {
   readonly comments: readonly string[];
   /** Empty where there are only comments. */
@@ -45,29 +45,31 @@ export function parseTranscript(text: string): Block[] {
 }
 
 function parseBlock(lines: readonly string[], firstLine: number): Block {
-  const rule = lines.indexOf(RULE);
-  const head = rule === -1 ? lines : lines.slice(0, rule);
+  const separatorIndex = lines.indexOf(SEPARATOR);
+  const head = separatorIndex === -1 ? lines : lines.slice(0, separatorIndex);
   const commentCount = head.findIndex((line) => !line.startsWith("#"));
   if (commentCount === -1) {
-    if (rule !== -1) throw new SyntaxError(`Line ${firstLine + rule}: there is no command`);
+    if (separatorIndex !== -1) {
+      throw new SyntaxError(`Line ${firstLine + separatorIndex}: there is no command`);
+    }
     return { comments: head, command: "", line: firstLine, output: [] };
   }
   const line = firstLine + commentCount;
   if (commentCount !== head.length - 1) {
-    throw new SyntaxError(`Line ${line + 1}: a blank line or ${RULE} must stand before this`);
+    throw new SyntaxError(`Line ${line + 1}: a blank line or ${SEPARATOR} must stand before this`);
   }
   return {
     comments: head.slice(0, commentCount),
     command: head[commentCount]!,
     line,
-    output: rule === -1 ? null : lines.slice(rule + 1),
+    output: separatorIndex === -1 ? null : lines.slice(separatorIndex + 1),
   };
 }
 
 /** Writes a scenario as {@linkcode parseTranscript} reads it. */
 export function formatTranscript(blocks: readonly Block[]): string {
   return blocks.map(({ comments, command, output }) => {
-    const lines = command === "" ? comments : [...comments, command, RULE, ...(output ?? [])];
+    const lines = command === "" ? comments : [...comments, command, SEPARATOR, ...(output ?? [])];
     return lines.map((line) => `${line}\n`).join("");
   }).join("\n");
 }

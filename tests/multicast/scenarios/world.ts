@@ -16,7 +16,7 @@ import { Member } from "./member.ts";
 const DELAY_MS = 10;
 
 /** The reasons printed for a dropped datagram. */
-const REFUSALS = {
+const DROP_REASONS = {
   frame: "",
   malformed: " and is dropped: malformed",
   "other run": " and is dropped: of another run",
@@ -49,8 +49,8 @@ export class World implements MemberWorld {
   underWay: Datagram[] = [];
   /** Links that lose everything, as `0>1`. */
   readonly blocked = new Set<string>();
-  #notes: Note[] = [];
-  #numbered = 0;
+  #events: Note[] = [];
+  #lastDatagramNumber = 0;
   #arrived = 0;
 
   constructor(settings: GroupSettings) {
@@ -71,7 +71,7 @@ export class World implements MemberWorld {
     return this.#arrived;
   }
 
-  /** The journals as the checkers want them. */
+  /** The journals, for the checkers. */
   get run(): Run {
     return {
       processes: this.members.length,
@@ -84,17 +84,17 @@ export class World implements MemberWorld {
 
   /** Returns the events since the last call. */
   takeNotes(): Note[] {
-    const notes = this.#notes;
-    this.#notes = [];
+    const notes = this.#events;
+    this.#events = [];
     return notes;
   }
 
-  note(weight: Note["weight"], text: string): void {
-    this.#notes.push({ at: this.now, weight, text });
+  note(level: Note["weight"], text: string): void {
+    this.#events.push({ at: this.now, weight: level, text });
   }
 
-  violate(what: string): void {
-    throw new Error(what);
+  violate(description: string): void {
+    throw new Error(description);
   }
 
   /** A process multicasts all `payloads` in one turn. */
@@ -103,39 +103,39 @@ export class World implements MemberWorld {
     this.endTurn([member]);
   }
 
-  /** Puts copies of a datagram on their way. */
+  /** Sends a copy of a datagram to each receiver. */
   transmit(from: ProcessId, to: readonly ProcessId[], bytes: Uint8Array): void {
     if (to.length === 0) return; // a group of one
     const copies = to.map((q) => {
-      const number = ++this.#numbered;
+      const number = ++this.#lastDatagramNumber;
       if (this.blocked.has(`${from}>${q}`)) return `#${number} to ${q} (lost)`;
       this.underWay.push({ number, from, to: q, bytes, sentAt: this.now, held: false });
       return `#${number} to ${q}`;
     });
-    const said = describeDatagram(bytes, to[0]!, this.settings);
-    this.note("detail", `${from} sends ${copies.join(", ")}: ${said}`);
+    const description = describeDatagram(bytes, to[0]!, this.settings);
+    this.note("detail", `${from} sends ${copies.join(", ")}: ${description}`);
   }
 
-  /** Puts other bytes on the way of `datagram`. Returns their number. */
+  /** Sends other bytes on the same link as `datagram`. Returns the new datagram's number. */
   copy(datagram: Datagram, bytes: Uint8Array): number {
-    const number = ++this.#numbered;
+    const number = ++this.#lastDatagramNumber;
     this.underWay.push({ ...datagram, number, bytes, sentAt: this.now, held: false });
     return number;
   }
 
   /** Restarts the datagram numbers at 1. No datagram may be in flight. */
   renumber(): void {
-    if (this.underWay.length === 0) this.#numbered = 0;
+    if (this.underWay.length === 0) this.#lastDatagramNumber = 0;
   }
 
   /** A datagram arrives, and its receiver's turn ends. */
   receive(datagram: Datagram): void {
-    this.#reach(datagram);
+    this.#deliver(datagram);
     const receiver = this.members[datagram.to];
     if (receiver !== undefined) this.endTurn([receiver]);
   }
 
-  /** These processes do what is due. */
+  /** Ticks those of the processes whose deadline has passed. */
   endTurn(members: readonly Member[]): void {
     for (const { self, health, process } of members) {
       if (health !== "up" || process.deadline > this.now) continue;
@@ -151,7 +151,7 @@ export class World implements MemberWorld {
   /** Time passes for `spanMs`, and nothing arrives. */
   tick(spanMs: Millis): void {
     const end = this.now + spanMs;
-    this.#pass(end, () => Infinity, () => false);
+    this.#runEvents(end, () => Infinity, () => false);
     this.now = end;
   }
 
@@ -161,24 +161,24 @@ export class World implements MemberWorld {
    */
   flow(spanMs: Millis, done: () => boolean = () => false): void {
     const end = this.now + spanMs;
-    const next = this.#pass(end, ({ sentAt }) => sentAt + DELAY_MS, done);
+    const next = this.#runEvents(end, ({ sentAt }) => sentAt + DELAY_MS, done);
     if (next > end && next < Infinity) this.now = end;
   }
 
   /** Runs events until `end`, or until `done`. Returns the time of the next event. */
-  #pass(end: Millis, arrivalOf: (datagram: Datagram) => Millis, done: () => boolean): Millis {
+  #runEvents(end: Millis, arrivalOf: (datagram: Datagram) => Millis, done: () => boolean): Millis {
     this.endTurn(this.members);
     for (;;) {
-      const arrivals = this.underWay.filter((datagram) => this.#isFree(datagram));
+      const arrivals = this.underWay.filter((datagram) => this.#canArrive(datagram));
       const next = Math.min(...arrivals.map(arrivalOf), ...this.#deadlines());
       if (done() || next > end) return next;
       this.now = Math.max(this.now, next);
-      for (const datagram of arrivals) if (arrivalOf(datagram) <= this.now) this.#reach(datagram);
+      for (const datagram of arrivals) if (arrivalOf(datagram) <= this.now) this.#deliver(datagram);
       this.endTurn(this.members);
     }
   }
 
-  #isFree({ held, to }: Datagram): boolean {
+  #canArrive({ held, to }: Datagram): boolean {
     return !held && this.members[to]?.health !== "paused";
   }
 
@@ -186,7 +186,7 @@ export class World implements MemberWorld {
     return this.members.flatMap(({ health, process }) => health === "up" ? [process.deadline] : []);
   }
 
-  #reach(datagram: Datagram): void {
+  #deliver(datagram: Datagram): void {
     this.underWay = this.underWay.filter((other) => other !== datagram);
     this.#arrived++;
     const { number, to, bytes } = datagram;
@@ -195,12 +195,12 @@ export class World implements MemberWorld {
       this.note("detail", `#${number} reaches nobody`);
       return;
     }
-    const before = this.#notes.length;
-    const refusal = REFUSALS[member.receive(bytes)];
-    this.#notes.splice(before, 0, {
+    const before = this.#events.length;
+    const dropReason = DROP_REASONS[member.receive(bytes)];
+    this.#events.splice(before, 0, {
       at: this.now,
-      weight: refusal === "" ? "detail" : "action",
-      text: `#${number} reaches ${to}${refusal}`,
+      weight: dropReason === "" ? "detail" : "action",
+      text: `#${number} reaches ${to}${dropReason}`,
     });
   }
 }

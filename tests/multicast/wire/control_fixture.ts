@@ -1,4 +1,4 @@
-/** What the comparison server and a peer say to each other, for tests. */
+/** Control messages between the comparison server and a peer, for tests. */
 
 import type {
   ControlReply,

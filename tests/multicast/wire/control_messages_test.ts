@@ -62,14 +62,14 @@ Deno.test("a start with a wrong field is refused, and the field is named", () =>
   }
 });
 
-Deno.test("a start that says nothing of outstanding messages sets no limit", () => {
+Deno.test("a start without outstanding sets no limit", () => {
   const { outstanding: _, ...older } = start;
   for (const value of [older, { ...older, outstanding: null }]) {
     assert.deepEqual(decodeControlRequest(travel(value)), { ...start, outstanding: null });
   }
 });
 
-Deno.test("a start that says nothing of logs wants them, and an end may come without a digest", () => {
+Deno.test("a start without log requests logs, and an end may have no digest", () => {
   const { log: _, ...older } = start;
   for (const value of [older, { ...older, log: null }]) {
     assert.deepEqual(decodeControlRequest(travel(value)), { ...start, log: true });
@@ -102,11 +102,11 @@ Deno.test("a digest with a wrong field is refused, and the field is named", () =
 
 Deno.test("impossible delivery counts are refused", () => {
   const impossible = [
-    { ...sender, delivered: 2 }, // More of them repeated and unplaced than there are.
-    { ...sender, highest: 5 }, // More different ones than numbers.
-    { ...sender, skips: 7 }, // More of them skip than come for the first time.
+    { ...sender, delivered: 2 }, // More repeated and unplaced deliveries than deliveries.
+    { ...sender, highest: 5 }, // More distinct messages than sequence numbers.
+    { ...sender, skips: 7 }, // More skips than first deliveries.
     { ...sender, skips: 0 }, // Nothing skipped, and yet something is missing.
-    { delivered: 9, highest: 7, skips: 0, repeated: 1, unplaced: 1 }, // Nor is anything unplaced.
+    { delivered: 9, highest: 7, skips: 0, repeated: 1, unplaced: 1 }, // Without skips, no delivery can be unplaced.
   ];
   for (const counts of impossible) {
     assert.throws(
@@ -116,7 +116,7 @@ Deno.test("impossible delivery counts are refused", () => {
   }
 });
 
-Deno.test("an old peer accepts without a word about regions and delays", () => {
+Deno.test("an older peer's accepted reply may omit the region and the delays", () => {
   assert.deepEqual(
     decodeControlReply({ type: "accepted", machine: "4a1f" }),
     { type: "accepted", machine: "4a1f", region: null, delaysMs: null },

@@ -22,7 +22,7 @@ import { Float, type Value } from "../../codec/any_msgpack.ts";
 
 /** The run of all datagrams here, of 48 bits. */
 export const RUN = 0x1234_5678_9abc;
-/** The group of most datagrams here has so many processes. */
+/** The group size of most datagrams here. */
 export const SIZE = 3;
 /** The process that reads them. */
 export const SELF: ProcessId = 0;
@@ -54,7 +54,7 @@ export interface DataFields {
   readonly segments?: readonly Segment[];
 }
 
-/** A data frame. Its clock is the last segment's stamp unless said otherwise. */
+/** A data frame. Its clock defaults to the last segment's timestamp. */
 export function dataFrame(fields: DataFields = {}): Frame {
   const acks = fields.acks ?? [0, 0, 0];
   const frame = new Frame(acks.length);
@@ -74,19 +74,19 @@ export function dataFrame(fields: DataFields = {}): Frame {
 export function helloFrame(at: number, echo: number, flags = 0, from: ProcessId = 1): Frame {
   const frame = new Frame(SIZE);
   frame.kind = FrameKind.hello;
-  Object.assign(frame, { from, flags, at, echo });
+  Object.assign(frame, { from, flags, at, echo } satisfies Partial<Frame>);
   return frame;
 }
 
 export function bestEffortFrame(
-  looseSeq: number,
+  bestEffortSeq: number,
   payload: Uint8Array,
   fragment = 0,
   fragments = 1,
 ): Frame {
   const frame = new Frame(SIZE);
   frame.kind = FrameKind.bestEffort;
-  Object.assign(frame, { from: 1, looseSeq, fragment, fragments });
+  Object.assign(frame, { from: 1, bestEffortSeq, fragment, fragments } satisfies Partial<Frame>);
   frame.payloads.push(payload);
   return frame;
 }
@@ -118,12 +118,11 @@ export function decoded(value: Value): unknown {
   return Array.isArray(value) ? value.map(decoded) : value;
 }
 
-/** Who reads, and what. */
 export interface ReaderOptions {
   readonly run?: number;
   readonly self?: ProcessId;
   readonly size?: number;
-  /** The highest kind of a segment in the order of the run; no order's positions unless said. */
+  /** The highest segment kind of the run's order; `stop` by default. */
   readonly highestKind?: number;
 }
 
@@ -131,9 +130,9 @@ export interface ReaderOptions {
 export function read(bytes: Uint8Array, options: ReaderOptions = {}): [ReadResult, Frame] {
   const { run = RUN, self = SELF, size = SIZE, highestKind = SegmentKind.stop } = options;
   const frame = new Frame(size);
-  const reading = new DatagramReader(run, self, size, highestKind).read(bytes, frame);
-  if (reading === "frame") assertInRange(frame, self, size, highestKind);
-  return [reading, frame];
+  const result = new DatagramReader(run, self, size, highestKind).read(bytes, frame);
+  if (result === "frame") assertInRange(frame, self, size, highestKind);
+  return [result, frame];
 }
 
 /** The fields that count for this kind of frame. */
@@ -141,7 +140,7 @@ export function fieldsOf(frame: Frame): unknown {
   return decoded(documentedArray(frame, 0));
 }
 
-/** A frame that was read holds nothing that a protocol would have to check again. */
+/** Asserts that a decoded frame needs no further validation by a protocol. */
 export function assertInRange(
   frame: Frame,
   self: ProcessId,

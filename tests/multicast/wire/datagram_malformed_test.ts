@@ -57,7 +57,7 @@ Deno.test("a datagram cut off anywhere is malformed", () => {
   }
 });
 
-Deno.test("a datagram with anything behind it is malformed", () => {
+Deno.test("a datagram with trailing bytes is malformed", () => {
   for (const [name, array] of Object.entries(VALID)) {
     const bytes = writeMsgpack(array);
     for (let extra = 0; extra < 256; extra++) {
@@ -268,21 +268,25 @@ Deno.test("only the documented types are read, although others hold the same val
   }
 });
 
-Deno.test("an array that says another number of elements than it has is malformed", () => {
-  const lying = (said: number, array: readonly Value[]) =>
-    new Raw((0x90 | said).toString(16) + writeMsgpack(array).toHex().slice(2));
+Deno.test("an array with a wrong element count is malformed", () => {
+  const withWrongLength = (claimedLength: number, array: readonly Value[]) =>
+    new Raw((0x90 | claimedLength).toString(16) + writeMsgpack(array).toHex().slice(2));
   for (const array of Object.values(VALID)) {
-    for (let said = 0; said < 16; said++) {
-      if (said === array.length) continue;
-      assert.equal(read(writeMsgpack(lying(said, array)))[0], "malformed", `${said} fields`);
+    for (let claimedLength = 0; claimedLength < 16; claimedLength++) {
+      if (claimedLength === array.length) continue;
+      assert.equal(
+        read(writeMsgpack(withWrongLength(claimedLength, array)))[0],
+        "malformed",
+        `${claimedLength} fields`,
+      );
     }
   }
   for (const field of [7, 8, 10]) {
     const array = DATA[field] as Value[];
-    for (let said = 0; said < 16; said++) {
-      if (said === array.length) continue;
-      const bytes = writeMsgpack(forged(DATA, { [field]: lying(said, array) }));
-      assert.equal(read(bytes)[0], "malformed", `${said} elements in field ${field}`);
+    for (let claimedLength = 0; claimedLength < 16; claimedLength++) {
+      if (claimedLength === array.length) continue;
+      const bytes = writeMsgpack(forged(DATA, { [field]: withWrongLength(claimedLength, array) }));
+      assert.equal(read(bytes)[0], "malformed", `${claimedLength} elements in field ${field}`);
     }
   }
 });
@@ -294,10 +298,10 @@ Deno.test("an extension is no binary, even with a length in front", () => {
   }
 });
 
-Deno.test("a length that can't be true is malformed at once", () => {
+Deno.test("an impossible length is rejected immediately", () => {
   const start = (array: readonly Value[], elements: number) =>
     writeMsgpack(array.slice(0, elements)).toHex().slice(2);
-  const lies = [
+  const impossibleLengths = [
     `dd0000000b${start(DATA, 7)}ddffffffff`,
     `dd0000000b${start(DATA, 8)}ddfffffffe`,
     `dd0000000b${start(DATA, 10)}ddffffffff`,
@@ -305,7 +309,7 @@ Deno.test("a length that can't be true is malformed at once", () => {
     `dd00000009${start(BEST_EFFORT, 8)}c6ffffffff`,
     "ddffffffff",
   ];
-  for (const digits of lies) {
+  for (const digits of impossibleLengths) {
     assert.equal(read(Uint8Array.fromHex(digits))[0], "malformed", digits);
   }
 });

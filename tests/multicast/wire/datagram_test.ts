@@ -55,7 +55,7 @@ const FRAMES: Record<string, Frame> = {
     firstSeq: 4,
     segments: [[0, 3, writePositions([[0, 17], [2, 300]])], [0, 0, text("hi")]],
   }),
-  "a place in the order": dataFrame({ segments: [[0, 3, writePositions([[2, 1]])]] }),
+  "a sequencer's position": dataFrame({ segments: [[0, 3, writePositions([[2, 1]])]] }),
   "as many positions as there may be": dataFrame({
     segments: [[0, 3, writePositions(Array.from({ length: MAX_POSITIONS }, () => [2, MAX_SEQ]))]],
   }),
@@ -86,8 +86,8 @@ for (const [name, frame] of Object.entries(FRAMES)) {
     const [datagram, ...more] = datagramsOf(frame);
     assert.equal(more.length, 0);
     assert.deepEqual(decodeValue(datagram!), decoded(documentedArray(frame)));
-    const [reading, copy] = read(datagram!, ORDERED);
-    assert.equal(reading, "frame");
+    const [result, copy] = read(datagram!, ORDERED);
+    assert.equal(result, "frame");
     assert.deepEqual(fieldsOf(copy), fieldsOf(frame));
   });
 
@@ -103,8 +103,8 @@ for (const [name, frame] of Object.entries(FRAMES)) {
 }
 
 function readOk(bytes: Uint8Array): Frame {
-  const [reading, frame] = read(bytes, ORDERED);
-  assert.equal(reading, "frame");
+  const [result, frame] = read(bytes, ORDERED);
+  assert.equal(result, "frame");
   return frame;
 }
 
@@ -123,9 +123,9 @@ Deno.test("numbers come back around every width's limit", () => {
     });
     const run = Math.max(value, 1);
     const [datagram] = datagramsOf(frame, 1400, run);
-    const [reading, copy] = read(datagram!, { run });
-    assert.equal(reading, "frame", `${value}`);
-    // Nothing could be shorter, but the count of segments, which is written when they are.
+    const [result, copy] = read(datagram!, { run });
+    assert.equal(result, "frame", `${value}`);
+    // The encoding is minimal, except for the segment count, which has a fixed width.
     assert.equal(datagram!.length, writeMsgpack(documentedArray(frame, run)).length + 2);
     assert.deepEqual(fieldsOf(copy), fieldsOf(frame));
   }
@@ -206,8 +206,8 @@ Deno.test("a frame of many segments is cut into datagrams without a gap between 
     let next = firstSeq;
     const found: Segment[] = [];
     for (const [i, datagram] of datagramsOf(frame, maxDatagramBytes).entries()) {
-      const [reading, part] = read(datagram, { size });
-      assert.equal(reading, "frame");
+      const [result, part] = read(datagram, { size });
+      assert.equal(result, "frame");
       assert.deepEqual(decodeValue(datagram), decoded(documentedArray(part)));
       assert.equal(part.firstSeq, next);
       assert.equal(part.sent, frame.sent);
@@ -246,8 +246,8 @@ Deno.test("payloads are views of the datagram, wherever in memory that lies", ()
   const datagram = datagramsOf(dataFrame({ segments: [[1, 0, text("hello")]] }))[0]!;
   const block = new Uint8Array(100 + datagram.length + 100).fill(0xff);
   block.set(datagram, 100);
-  const [reading, frame] = read(block.subarray(100, 100 + datagram.length));
-  assert.equal(reading, "frame");
+  const [result, frame] = read(block.subarray(100, 100 + datagram.length));
+  assert.equal(result, "frame");
   assert.equal(frame.payloads[0]!.buffer, block.buffer);
   assert.deepEqual(frame.payloads[0], text("hello"));
 });
@@ -255,8 +255,8 @@ Deno.test("payloads are views of the datagram, wherever in memory that lies", ()
 Deno.test("the largest group fits", () => {
   const acks = Array.from({ length: MAX_GROUP_SIZE }, () => MAX_SEQ);
   const frame = dataFrame({ from: MAX_GROUP_SIZE - 1, acks, segments: [[1, 0, text("x")]] });
-  const [reading, copy] = read(datagramsOf(frame)[0]!, { size: MAX_GROUP_SIZE });
-  assert.equal(reading, "frame");
+  const [result, copy] = read(datagramsOf(frame)[0]!, { size: MAX_GROUP_SIZE });
+  assert.equal(result, "frame");
   assert.deepEqual(fieldsOf(copy), fieldsOf(frame));
 });
 

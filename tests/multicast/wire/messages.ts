@@ -1,18 +1,18 @@
-/** What tests do with messages of any protocol. */
+/** Test helpers for the messages of any protocol. */
 
 import assert from "node:assert/strict";
 import { encodeFrame } from "../../../src/codec/framing.ts";
 import { decodeValue } from "../../../src/codec/msgpack.ts";
 
-/** A message as it arrives. */
+/** Encodes and decodes a message. */
 export function travel(message: unknown): unknown {
   return decodeValue(encodeFrame(message).subarray(4));
 }
 
-/** Decoding fails, and the error begins with `beginning` and says what is wrong with which field. */
-export function assertWrong(decode: () => unknown, field: string, beginning = ""): void {
+/** Asserts that decoding fails with an error that starts with `prefix` and names the field. */
+export function assertWrong(decode: () => unknown, field: string, prefix = ""): void {
   assert.throws(decode, ({ name, message }: Error) => {
-    return name === "TypeError" && message.startsWith(beginning) &&
+    return name === "TypeError" && message.startsWith(prefix) &&
       message.includes(`Field ${field}`);
   }, field);
 }

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { decodeNotice, encodeNotice } from "../../../src/multicast/wire/notice_datagram.ts";
 
-Deno.test("a notice is read as it was written", () => {
+Deno.test("feedback datagrams round-trip", () => {
   for (
-    const notice of [
+    const feedback of [
       { run: 1, from: 0, about: "pace", value: 1 },
       { run: 2 ** 48 - 1, from: 199, about: "pace", value: 999_999_999_999 },
       { run: 7, from: 3, about: "lost", value: 10_000 },
     ] as const
-  ) assert.deepEqual(decodeNotice(encodeNotice(notice)), notice);
+  ) assert.deepEqual(decodeNotice(encodeNotice(feedback)), feedback);
 });
 
-Deno.test("other text that starts like a notice is rejected", () => {
+Deno.test("other text that starts like feedback is rejected", () => {
   const texts = [
     "mpcomm pace",
     "mpcomm pace 1 2",

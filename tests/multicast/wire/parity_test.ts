@@ -12,12 +12,15 @@ class Stream {
   readonly #reader = new DatagramReader(RUN, SELF, SIZE);
   #sent = 0;
   /** The current stripe. */
-  row = 1;
+  stripe = 1;
 
-  /** Segments with these payloads leave. Returns their datagrams. */
-  send(payloads: readonly Uint8Array[], row = this.row, datagramBytes = 0): Uint8Array[] {
+  /** Sends segments with these payloads, and returns their datagrams. */
+  send(payloads: readonly Uint8Array[], stripe = this.stripe, datagramBytes = 0): Uint8Array[] {
     const frame = new Frame(SIZE);
-    Object.assign(frame, { from: 1, row, datagramBytes, firstSeq: this.#sent + 1 });
+    Object.assign(
+      frame,
+      { from: 1, stripe, datagramBytes, firstSeq: this.#sent + 1 } satisfies Partial<Frame>,
+    );
     for (const payload of payloads) frame.push(++this.#sent, 0, payload);
     frame.clock = frame.sent = this.#sent;
     return this.#write(frame);
@@ -25,12 +28,18 @@ class Stream {
 
   /** Returns the datagrams of the stripe's parity with this index. */
   parities(parity: number): Uint8Array[] {
-    const { row: stripe } = this;
-    const fields = { kind: FrameKind.parity, from: 1, clock: this.#sent, stripe, parity };
+    const { stripe } = this;
+    const fields: Partial<Frame> = {
+      kind: FrameKind.parity,
+      from: 1,
+      clock: this.#sent,
+      stripe,
+      parity,
+    };
     return this.#write(Object.assign(new Frame(SIZE), fields));
   }
 
-  /** The segments that come out of a datagram, with their numbers. */
+  /** Returns the segments that a datagram yields, by sequence number. */
   receive(datagram: Uint8Array): Map<number, Uint8Array> {
     const frame = new Frame(SIZE);
     assert.equal(this.#reader.read(datagram, frame), "frame");
@@ -46,11 +55,11 @@ class Stream {
 }
 
 /** A receiver starts keeping datagrams with the first parity that it sees. */
-function begun(): Stream {
+function startStream(): Stream {
   const stream = new Stream();
   for (const datagram of stream.send([new Uint8Array(1)])) stream.receive(datagram);
   for (const datagram of stream.parities(0)) stream.receive(datagram);
-  stream.row++;
+  stream.stripe++;
   return stream;
 }
 
@@ -61,17 +70,17 @@ Deno.test("as many datagrams as there are parities may be lost", () => {
       fc.array(fc.array(payload, { minLength: 1, maxLength: 8 }), { minLength: 1, maxLength: 12 }),
       fc.array(fc.nat(99), { minLength: 1, maxLength: 4 }),
       (frames, losses) => {
-        const stream = begun();
+        const stream = startStream();
         const datagrams = frames.flatMap((payloads) => stream.send(payloads));
         const lost = new Set(losses.map((loss) => loss % datagrams.length));
-        const come = new Map<number, Uint8Array>();
+        const received = new Map<number, Uint8Array>();
         const take = (datagram: Uint8Array) => {
-          for (const [seq, bytes] of stream.receive(datagram)) come.set(seq, bytes);
+          for (const [seq, bytes] of stream.receive(datagram)) received.set(seq, bytes);
         };
         for (const [i, datagram] of datagrams.entries()) if (!lost.has(i)) take(datagram);
         for (let j = 0; j < lost.size; j++) stream.parities(j).forEach(take);
         const expected = frames.flat().map((bytes, i) => [i + 2, bytes]);
-        assert.deepEqual([...come].sort(([a], [b]) => a - b), expected);
+        assert.deepEqual([...received].sort(([a], [b]) => a - b), expected);
       },
     ),
     { numRuns: effort(300) },
@@ -79,35 +88,43 @@ Deno.test("as many datagrams as there are parities may be lost", () => {
 });
 
 Deno.test("a parity fits into the datagram size of its stripe", () => {
-  for (const most of [400, 1452, 8952]) {
+  for (const maxBytes of [400, 1452, 8952]) {
     for (const size of [0, 10, 300]) {
-      const stream = begun();
+      const stream = startStream();
       const payloads = Array.from({ length: 10_000 }, () => new Uint8Array(size));
-      const datagrams = [...stream.send(payloads, 2, most), ...stream.parities(0)];
-      assert.ok(datagrams.every(({ length }) => length <= most), `${most} ${size}`);
+      const datagrams = [...stream.send(payloads, 2, maxBytes), ...stream.parities(0)];
+      assert.ok(datagrams.every(({ length }) => length <= maxBytes), `${maxBytes} ${size}`);
     }
   }
 });
 
 Deno.test("retransmitted datagrams count towards a recovery, and unprotected ones don't", () => {
-  const stream = begun();
+  const stream = startStream();
   const [first, second] = [1, 2].map((byte) => stream.send([Uint8Array.of(byte)])[0]!);
   stream.receive(first!);
   stream.receive(second!);
   assert.equal(stream.receive(stream.parities(0)[0]!).size, 0, "nothing is missing");
   stream.send([Uint8Array.of(3)], 0);
-  stream.row++;
+  stream.stripe++;
   stream.send([Uint8Array.of(4)]);
   assert.deepEqual([...stream.receive(stream.parities(0)[0]!)], [[5, Uint8Array.of(4)]]);
 });
 
 Deno.test("a retransmission of part of a datagram doesn't replace the whole one", () => {
-  const stream = begun();
+  const stream = startStream();
   const whole = stream.send([Uint8Array.of(1), Uint8Array.of(2)])[0]!;
   stream.receive(whole);
-  const again = new Frame(SIZE);
-  Object.assign(again, { from: 1, clock: 9, sent: 3, firstSeq: 2 }).push(2, 0, Uint8Array.of(1));
-  new DatagramWriter(RUN, 400).write(again, (bytes) => stream.receive(bytes.slice()));
+  const retransmission = new Frame(SIZE);
+  Object.assign(
+    retransmission,
+    { from: 1, clock: 9, sent: 3, firstSeq: 2 } satisfies Partial<Frame>,
+  );
+  retransmission.push(
+    2,
+    0,
+    Uint8Array.of(1),
+  );
+  new DatagramWriter(RUN, 400).write(retransmission, (bytes) => stream.receive(bytes.slice()));
   stream.send([Uint8Array.of(3)]);
   assert.deepEqual([...stream.receive(stream.parities(0)[0]!)], [[4, Uint8Array.of(3)]]);
 });
@@ -124,20 +141,20 @@ Deno.test("a stripe needs datagrams, and not too many", () => {
 });
 
 Deno.test("a parity that brings more or fewer segments than it says is malformed", () => {
-  const stream = begun();
+  const stream = startStream();
   stream.send([Uint8Array.of(1), Uint8Array.of(2)]);
   const parity = stream.parities(0)[0]!;
   const at = 1 + parity.findIndex((byte, i) => byte === 0x91 && parity[i + 1] === 2); // [2]
-  for (const [count, reading] of [[1, "malformed"], [2, "frame"], [3, "malformed"]] as const) {
+  for (const [count, result] of [[1, "malformed"], [2, "frame"], [3, "malformed"]] as const) {
     const reader = new DatagramReader(RUN, SELF, SIZE);
-    assert.equal(reader.read(parity.with(at, count), new Frame(SIZE)), reading);
+    assert.equal(reader.read(parity.with(at, count), new Frame(SIZE)), result);
   }
 });
 
 Deno.test("a forged parity restores nothing, or segments in range", () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), fc.nat(), (bytes, at) => {
-      const stream = begun();
+      const stream = startStream();
       stream.send([Uint8Array.of(1, 2, 3)]);
       const parity = stream.parities(0)[0]!;
       parity.set(bytes.subarray(0, parity.length - 1), at % (parity.length - bytes.length || 1));

@@ -8,13 +8,13 @@ function joiner(id: number) {
 
 Deno.test("the last views of joiners are bounded, and those that keep requesting stay tracked", () => {
   const bootstrap = new Bootstrap({ isStatic: false, isStrict: true }, 0);
-  const gone = joiner(1);
-  const here = joiner(2);
-  bootstrap.recordLastView(gone, 5);
+  const departed = joiner(1);
+  const waiting = joiner(2);
+  bootstrap.recordLastView(departed, 5);
   for (let id = 3; id < 5000; id++) {
-    bootstrap.recordLastView(here, 5);
+    bootstrap.recordLastView(waiting, 5);
     bootstrap.recordLastView(joiner(id), 1);
   }
-  assert.ok(bootstrap.isOutdated(4, [here]));
-  assert.ok(!bootstrap.isOutdated(4, [gone]));
+  assert.ok(bootstrap.isOutdated(4, [waiting]));
+  assert.ok(!bootstrap.isOutdated(4, [departed]));
 });

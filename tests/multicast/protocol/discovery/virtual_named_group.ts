@@ -16,30 +16,29 @@ import type {
 } from "../../../../src/multicast/protocol/discovery/named_group_options.ts";
 import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
 
-/** The number of the list. */
 export const LIST = 1234;
 
-/** More at one moment is a loop. */
-const MAX_TURNS_AT_ONCE = 1000;
+/** More turns than this at one instant indicate a livelock. */
+const MAX_TURNS_PER_INSTANT = 1000;
 
 /** The network's treatment of one datagram: the delays of its copies. */
 export type Fate = (from: number, to: number, now: Millis, bytes: Uint8Array) => Millis[];
 
 /** A process's group options. */
-type Place = Pick<
+type ProcessOptions = Pick<
   NamedGroupOptions,
   "self" | "list" | "kind" | "fragmentBytes" | "random" | "order"
 >;
 
-/** One process, from its start to its end. */
+/** One process, from its start to its exit. */
 export class VirtualProcess<Group extends NamedGroup> {
   readonly self: Member;
   readonly group: Group;
-  /** Killed: nothing comes in and nothing goes out. */
+  /** A killed process neither receives nor sends. */
   isDead = false;
-  /** Paused: the same, until it resumes. */
+  /** A paused process neither receives nor sends until it resumes. */
   isStopped = false;
-  /** Its own list, if that isn't the world's. */
+  /** The process's own contacts, if they differ from the world's. */
   contacts: readonly Contact[] | null = null;
   readonly #network: GroupNetwork;
 
@@ -47,7 +46,7 @@ export class VirtualProcess<Group extends NamedGroup> {
     // deno-lint-ignore no-explicit-any
     world: VirtualStanding<any>,
     self: Member,
-    makeGroup: (place: Place, network: NamedGroupOutbox, now: Millis) => Group,
+    makeGroup: (options: ProcessOptions, network: NamedGroupOutbox, now: Millis) => Group,
   ) {
     this.self = self;
     const { kind, order } = world;
@@ -73,7 +72,6 @@ export class VirtualProcess<Group extends NamedGroup> {
     return !this.isDead && !this.isStopped && !this.group.left;
   }
 
-  /** Malformed datagrams. */
   get malformed(): number {
     return this.#network.malformed;
   }
@@ -83,7 +81,6 @@ export class VirtualProcess<Group extends NamedGroup> {
   }
 }
 
-/** The group's options. */
 export interface VirtualNamedGroupOptions {
   kind?: "static" | "open";
   seed?: number;
@@ -91,7 +88,7 @@ export interface VirtualNamedGroupOptions {
   order?: Order;
   /** Names in the static list. */
   names?: string[];
-  /** Whether deaths are noticed at once, as on connections that break. */
+  /** Whether deaths are detected immediately, as with liveness connections. */
   hasLivenessConnections?: boolean;
   /** Whether nothing gets from one port to another; never by default. */
   isCut?: (from: number, to: number) => boolean;
@@ -107,10 +104,10 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
   now: Millis = 0;
   datagrams = 0;
   /** The deaths that each member has been notified of. */
-  readonly #shown = new Set<string>();
+  readonly #notifiedDeaths = new Set<string>();
   readonly #isCut: (from: number, to: number) => boolean;
-  #turnsAtOnce = 0;
-  #fate: Fate;
+  #turnsThisInstant = 0;
+  #networkModel: Fate;
   readonly #hasLivenessConnections: boolean;
   readonly #arrivals = new DueQueue<{ readonly to: number; readonly bytes: Uint8Array }>();
   #ids: Random;
@@ -125,7 +122,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     const {
       kind = "static",
       seed = 1,
-      fate = () => [1],
+      fate: networkModel = () => [1],
       names = [],
       hasLivenessConnections = true,
     } = options;
@@ -134,7 +131,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     this.order = options.order ?? "lamport";
     this.kind = kind;
     this.seed = seed;
-    this.#fate = fate;
+    this.#networkModel = networkModel;
     this.#hasLivenessConnections = hasLivenessConnections;
     this.#ids = new Random([seed, 7]);
     this.#contacts = names.map((name) => this.#contact(name));
@@ -154,13 +151,13 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     return process;
   }
 
-  /** Puts these on the manager's list. */
+  /** Adds these processes to the manager's list. */
   register(...started: readonly Process[]): void {
     for (const { name } of started) {
-      this.#contacts = this.#contacts.filter((each) => each.name !== name);
+      this.#contacts = this.#contacts.filter((entry) => entry.name !== name);
       this.#contacts.push(this.#contact(name));
     }
-    for (const each of this.processes) if (each.isActive) each.group.setContacts(this.#contacts);
+    for (const entry of this.processes) if (entry.isActive) entry.group.setContacts(this.#contacts);
   }
 
   /** Empties the manager's list. */
@@ -168,7 +165,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     this.#contacts = [];
   }
 
-  /** Starts a process beside the one of the same name. It knows the list, and isn't in it. */
+  /** Starts a second process with the same name. It knows the list, but isn't on it. */
   add(self: Member): Process {
     const process = this.#make(this, self);
     this.processes.push(process);
@@ -179,7 +176,7 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
   /** Kills a process without a graceful leave. */
   kill(process: Process): void {
     process.isDead = true;
-    this.#showDeaths();
+    this.#notifyDeaths();
   }
 
   /** Does what `member remove` does at each process that can be reached, and returns their answers. */
@@ -189,14 +186,14 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     );
   }
 
-  /** Another network from now on. */
-  setFate(fate: Fate): void {
-    this.#fate = fate;
+  /** Replaces the network model. */
+  setFate(networkModel: Fate): void {
+    this.#networkModel = networkModel;
   }
 
   transmit(from: number, to: number, bytes: Uint8Array): void {
     this.datagrams++;
-    for (const delay of this.#fate(from, to, this.now, bytes)) {
+    for (const delay of this.#networkModel(from, to, this.now, bytes)) {
       this.#arrivals.push(this.now + delay, { to, bytes });
     }
   }
@@ -218,15 +215,17 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
       }
       if (condition()) return true;
       const next = this.#nextTime();
-      this.#turnsAtOnce = next > this.now ? 0 : this.#turnsAtOnce + 1;
-      if (this.#turnsAtOnce > MAX_TURNS_AT_ONCE) throw new Error("The group never comes to rest");
+      this.#turnsThisInstant = next > this.now ? 0 : this.#turnsThisInstant + 1;
+      if (this.#turnsThisInstant > MAX_TURNS_PER_INSTANT) {
+        throw new Error("The group never becomes idle");
+      }
       if (next > end) {
         this.now = end;
         return condition();
       }
       this.now = Math.max(this.now, next);
-      this.#showDeaths();
-      this.#arrive();
+      this.#notifyDeaths();
+      this.#deliverArrivals();
     }
   }
 
@@ -236,21 +235,23 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
   }
 
   /**
-   * Gives the proof of a death to the members that reach its address. Processes that have left end
-   * too.
+   * Proves each death to the members that can reach its address. A process that has left counts as
+   * dead.
    */
-  #showDeaths(): void {
-    const isGone = ({ isDead, group: { left } }: Process) => isDead || left;
+  #notifyDeaths(): void {
+    const hasExited = ({ isDead, group: { left } }: Process) => isDead || left;
     for (const { self, group, isActive } of this.processes) {
       if (!isActive) continue;
       const isVacant = (port: number) =>
         !this.#isCut(self.port, port) &&
-        this.processes.every((other) => other.self.port !== port || isGone(other));
-      for (const dead of this.#hasLivenessConnections ? this.processes.filter(isGone) : []) {
+        this.processes.every((other) => other.self.port !== port || hasExited(other));
+      for (const dead of this.#hasLivenessConnections ? this.processes.filter(hasExited) : []) {
         const member = group.members.find(({ id }) => id === dead.self.id);
         const key = `${self.id} ${dead.self.id} ${member?.incarnation}`;
-        if (member === undefined || this.#shown.has(key) || !isVacant(dead.self.port)) continue;
-        this.#shown.add(key);
+        if (member === undefined || this.#notifiedDeaths.has(key) || !isVacant(dead.self.port)) {
+          continue;
+        }
+        this.#notifiedDeaths.add(key);
         group.markDead(member);
       }
     }
@@ -269,11 +270,11 @@ export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
     return next;
   }
 
-  #arrive(): void {
+  #deliverArrivals(): void {
     const reached = new Set<Process>();
     while (this.#arrivals.nextDue <= this.now) {
       const { to, bytes } = this.#arrivals.pop()!;
-      // One process a port: the latest that was started there.
+      // A port belongs to the process that was last started on it.
       const process = this.processes.findLast(({ self }) => self.port === to);
       if (process === undefined || !process.isActive) continue;
       process.receive(bytes, this.now);

@@ -68,7 +68,7 @@ Deno.test("BSS 5, rule 3: a delivery releases the messages that waited for it, h
   process.receive(2, [[3, 2]], "c");
   process.receive(3, [[4, 1]], "b");
   assert.deepEqual(process.delivered, []);
-  assert.deepEqual(process.awaited, [4], "who is held back is not waited for");
+  assert.deepEqual(process.awaited, [4], "a sender whose segments are held back isn't awaited");
   process.receive(4, "a");
   assert.deepEqual(process.delivered, ["4:a", "3:b", "2:c", "1:d"]);
 });
@@ -133,14 +133,14 @@ function recordStreams(
   multicasts: readonly (readonly [ProcessId, readonly ProcessId[]])[],
 ): Said[][] {
   const group = [0, 1, 2, 3].map((p) => new LoneProcess("causal", p, 5));
-  const come = group.map(() => group.map(() => 0));
-  for (const [i, [p, heard]] of multicasts.entries()) {
+  const receivedCounts = group.map(() => group.map(() => 0));
+  for (const [i, [p, sources]] of multicasts.entries()) {
     const process = group[p]!;
-    for (const q of heard) {
+    for (const q of sources) {
       if (q === p) continue;
       const stream = group[q]!.said;
-      process.receive(q, ...stream.slice(come[p]![q]!));
-      come[p]![q] = stream.length;
+      process.receive(q, ...stream.slice(receivedCounts[p]![q]!));
+      receivedCounts[p]![q] = stream.length;
     }
     const causes = process.delivered.map((entry) => entry.split(":")[1]!.split("<")[0]);
     process.multicast(`m${i}<${causes.join(",")}`);
@@ -206,7 +206,7 @@ Deno.test("a sender with too many held-back segments has no room until they are 
   const process = new LoneProcess("causal", 2, 3, 4);
   process.receive(1, [[0, 1]], "a", "b", "c");
   assert.equal(process.ordering.hasRoom(1), false);
-  assert.equal(process.ordering.hasRoom(0), true, "what it waits for has room");
+  assert.equal(process.ordering.hasRoom(0), true, "the awaited sender has room");
   process.receive(0, "cause");
   assert.equal(process.ordering.hasRoom(1), true);
   process.receive(1, "d");

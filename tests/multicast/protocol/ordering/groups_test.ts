@@ -87,7 +87,7 @@ Deno.test("sequencer: it keeps assigning positions after its own stop marker", (
 });
 
 Deno.test("causal: a process that is missing a cause reports its sender, and delivers other messages", () => {
-  // What 0 sends to 2 takes long.
+  // The link from 0 to 2 is slow.
   const fate: Fate = (from, to) => [from === 0 && to === 2 ? 2000 : 1];
   const group = new VirtualGroup({ size: 4, order: "causal", fate });
   assert.ok(group.runUntil(() => group.members.every((m) => m.process.ready), 10_000));
@@ -99,7 +99,10 @@ Deno.test("causal: a process that is missing a cause reports its sender, and del
   assert.deepEqual(deliveries(group), [["0:1", "1:1"], ["0:1", "1:1"], [], ["0:1", "1:1"]]);
   assert.deepEqual(p2!.process.waitingFor, [0]);
   p2!.process.multicast(new Uint8Array(1), group.now);
-  assert.ok(group.runUntil(() => p3!.delivered.length === 3, 100), "2's own waits for nobody");
+  assert.ok(
+    group.runUntil(() => p3!.delivered.length === 3, 100),
+    "2's own message isn't held back",
+  );
   assert.ok(group.runUntil(() => p2!.delivered.length === 3, 5000));
   assert.deepEqual(deliveries(group)[2], ["2:1", "0:1", "1:1"]);
 });

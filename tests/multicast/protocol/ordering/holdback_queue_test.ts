@@ -5,7 +5,7 @@ import {
   SegmentQueue,
 } from "../../../../src/multicast/protocol/ordering/holdback_queue.ts";
 
-interface Held {
+interface HeldSegment {
   readonly sender: number;
   readonly seq: number;
   readonly time: number;
@@ -13,12 +13,12 @@ interface Held {
   readonly payload: Uint8Array;
 }
 
-function push(queue: HoldbackQueue, held: Held): void {
+function push(queue: HoldbackQueue, held: HeldSegment): void {
   queue.push(held.sender, held.seq, held.time, held.kind, held.payload);
 }
 
-/** Takes the head out, with all that the queue says about it. */
-function take(queue: HoldbackQueue): Held | null {
+/** Removes the head, and returns all its fields. */
+function take(queue: HoldbackQueue): HeldSegment | null {
   const sender = queue.head();
   if (sender === -1) return null;
   const { seq, kind, payload } = queue.of(sender);
@@ -27,7 +27,7 @@ function take(queue: HoldbackQueue): Held | null {
   return held;
 }
 
-function held(sender: number, seq: number, time: number): Held {
+function held(sender: number, seq: number, time: number): HeldSegment {
   return { sender, seq, time, kind: seq % 3, payload: Uint8Array.of(sender, seq) };
 }
 
@@ -43,7 +43,7 @@ Deno.test("the lowest stamp is the head, whatever came first", () => {
   const a = held(2, 1, 5);
   const b = held(0, 1, 9);
   const c = held(1, 1, 7);
-  for (const one of [a, b, c]) push(queue, one);
+  for (const segment of [a, b, c]) push(queue, segment);
   assert.deepEqual([take(queue), take(queue), take(queue), take(queue)], [a, c, b, null]);
 });
 
@@ -96,7 +96,7 @@ Deno.test("segments leave as if they had been sorted by time and process", () =>
   fc.assert(fc.property(fc.array(step, { maxLength: 300, size: "max" }), (steps) => {
     const queue = new HoldbackQueue(SIZE, 512);
     const latest = Array.from({ length: SIZE }, () => ({ seq: 0, time: 0 }));
-    const model: Held[] = [];
+    const model: HeldSegment[] = [];
     const lowest = () => {
       model.sort((a, b) => a.time - b.time || a.sender - b.sender);
       return model.shift() ?? null;
@@ -142,7 +142,7 @@ Deno.test("an empty queue knows the last segment that went through it", () => {
   assert.deepEqual([queue.count, queue.lastSeq], [0, 2]);
 });
 
-Deno.test("an empty queue goes on with any number", () => {
+Deno.test("an empty queue can restart at any number", () => {
   const queue = new SegmentQueue(4);
   queue.push(7, 0, 0, payloadOf(7));
   queue.pop();
@@ -150,7 +150,7 @@ Deno.test("an empty queue goes on with any number", () => {
   assert.deepEqual([queue.seq, queue.lastSeq, queue.payload], [9, 9, payloadOf(9)]);
 });
 
-Deno.test("a queue of any limit is a list, whatever goes in and out", () => {
+Deno.test("a queue of any limit behaves like a list", () => {
   for (const limit of [1, 4, 64, 256]) {
     for (const start of [1, 2 ** 31 - 5, 2 ** 32 - 2000]) {
       fc.assert(

@@ -23,7 +23,7 @@ import { ReliableMulticast } from "../../../../src/multicast/protocol/transport/
 export type Position = readonly [process: ProcessId, seq: number];
 
 /**
- * A segment in short: a string is a message of one fragment, and positions are an order segment.
+ * A segment in shorthand: a string is a one-fragment message, and positions are an order segment.
  */
 export type Said = string | readonly Position[];
 
@@ -31,21 +31,21 @@ export type Said = string | readonly Position[];
 export class LoneProcess implements SegmentSink {
   readonly isBudgetSpent = false;
   readonly ordering: Ordering;
-  /** Its multicasts, in order. */
+  /** The segments that this process has multicast, in order. */
   readonly said: Said[] = [];
-  /** What it has delivered: `1:a` for the text `a` of process 1. */
+  /** The deliveries: `1:a` is the text `a` from process 1. */
   readonly delivered: string[] = [];
   readonly #self: ProcessId;
-  /** The last segment that has come of each process. */
-  readonly #come: number[];
+  /** The last segment received from each process. */
+  readonly #lastReceivedSeqs: number[];
 
   /** @param limit The maximum number of held-back segments per sender. */
   constructor(order: Order, self: ProcessId, size: number, limit = 64) {
     const ackMatrix = new AckMatrix(self, size);
-    const transport = new RecordingLink(self, size, ackMatrix, SILENT);
+    const transport = new RecordingTransport(self, size, ackMatrix, NULL_OUTBOX);
     transport.said = this.said;
     this.#self = self;
-    this.#come = new Array(size).fill(0);
+    this.#lastReceivedSeqs = new Array(size).fill(0);
     this.ordering = makeOrdering(order, {
       self,
       size,
@@ -60,34 +60,34 @@ export class LoneProcess implements SegmentSink {
   }
 
   deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array): void {
-    assert.notEqual(kind, SegmentKind.order, "what is said of the order is no message");
+    assert.notEqual(kind, SegmentKind.order, "an order segment must not be delivered");
     this.delivered.push(`${sender}:${new TextDecoder().decode(payload)}`);
   }
 
-  /** It multicasts messages, in one turn. */
+  /** Multicasts messages, in one turn. */
   multicast(...texts: string[]): void {
     for (const text of texts) this.ordering.multicast(SegmentKind.last, encode(text));
     this.ordering.advance();
   }
 
-  /** The next segments of `sender` come in, in one turn. */
+  /** Receives the next segments of `sender`, in one turn. */
   receive(sender: ProcessId, ...segments: Said[]): void {
     this.take(sender, ...segments);
     this.ordering.advance();
   }
 
-  /** The same without the end of the turn. */
+  /** Like `receive`, but doesn't end the turn. */
   take(sender: ProcessId, ...segments: Said[]): void {
     for (const segment of segments) {
       assert.ok(this.ordering.hasRoom(sender), `there is room for a segment of ${sender}`);
       const isText = typeof segment === "string";
       const kind = isText ? SegmentKind.last : SegmentKind.order;
       const payload = isText ? encode(segment) : writePositions(segment);
-      this.ordering.accept(sender, ++this.#come[sender]!, 0, kind, payload);
+      this.ordering.accept(sender, ++this.#lastReceivedSeqs[sender]!, 0, kind, payload);
     }
   }
 
-  /** Whom it waits for. */
+  /** The processes that this one waits for. */
   get awaited(): ProcessId[] {
     const awaited: ProcessId[] = [];
     this.ordering.collectAwaited(awaited);
@@ -96,8 +96,8 @@ export class LoneProcess implements SegmentSink {
   }
 }
 
-/** Real links, and a list of what was put on them. */
-class RecordingLink extends ReliableMulticast {
+/** The real transport, which also records the segments that it multicasts. */
+class RecordingTransport extends ReliableMulticast {
   said: Said[] = [];
 
   override multicast(time: number, kind: number, payload: Uint8Array): number {
@@ -107,7 +107,7 @@ class RecordingLink extends ReliableMulticast {
   }
 }
 
-const SILENT = { send() {}, multicast() {} };
+const NULL_OUTBOX = { send() {}, multicast() {} };
 
 /** The positions that a payload holds. */
 export function positionsOf(payload: Uint8Array): Position[] {

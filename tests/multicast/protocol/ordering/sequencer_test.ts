@@ -52,7 +52,7 @@ Deno.test("BB: a position that precedes its message blocks all later ones", () =
   process.receive(SEQUENCER, [[1, 2]], "a");
   assert.deepEqual(process.awaited, [1]);
   process.receive(1, "b");
-  assert.deepEqual(process.delivered, ["1:b"], "the first of two has its place already");
+  assert.deepEqual(process.delivered, ["1:b"], "the first of the two already has its position");
   assert.deepEqual(process.awaited, [1]);
   process.receive(1, "c");
   assert.deepEqual(process.delivered, ["1:b", "1:c", "0:a"]);
@@ -80,12 +80,12 @@ Deno.test("BSS 6.2: one order segment sequences all messages of a turn", () => {
   sequencer.take(2, "a", "b");
   sequencer.take(1, "c");
   sequencer.take(2, "d");
-  assert.deepEqual(sequencer.delivered, [], "a turn is not over before its end");
+  assert.deepEqual(sequencer.delivered, [], "positions are assigned at the end of the turn");
   sequencer.ordering.advance();
   assert.deepEqual(sequencer.said, [[[1, 1], [2, 3]]]);
   assert.deepEqual(sequencer.delivered, ["1:c", "2:a", "2:b", "2:d"]);
   sequencer.ordering.advance();
-  assert.equal(sequencer.said.length, 1, "and with nothing new it says nothing");
+  assert.equal(sequencer.said.length, 1, "nothing is sent without new segments");
 });
 
 Deno.test("BSS 6.2: positions for more processes than a segment holds take several segments", () => {

@@ -1,29 +1,29 @@
 import assert from "node:assert/strict";
 import { CongestionWindow } from "../../../../src/multicast/protocol/transport/congestion_control.ts";
 
-const SHARE = 50_000;
+const BUFFER_SHARE_BYTES = 50_000;
 
 /** A path with a fixed rate, an unbounded queue, and optionally competing traffic. */
 class Path {
-  readonly window = new CongestionWindow(SHARE, true);
+  readonly window = new CongestionWindow(BUFFER_SHARE_BYTES, true);
   now = 0;
   #sent = 0;
   /** The data in flight: total bytes, and when they arrive and are acknowledged. */
-  #underWay: { total: number; at: number }[] = [];
+  #inFlight: { total: number; at: number }[] = [];
   #freeAt = 0;
   #hellos: { at: number; ms: number; thereMs: number }[] = [];
 
   constructor(
     readonly roundTripMs: number,
     readonly bytesPerMs: number,
-    readonly othersMs: (now: number) => number = () => 0,
+    readonly competingQueueMs: (now: number) => number = () => 0,
   ) {
     this.window.sample(roundTripMs, 0, 0, 0);
   }
 
   /** The queueing delay of a byte that is sent now. */
   get queueMs(): number {
-    return Math.max(0, this.#freeAt - this.now) + this.othersMs(this.now);
+    return Math.max(0, this.#freeAt - this.now) + this.competingQueueMs(this.now);
   }
 
   /** Keeps the window full for this long. Returns the bytes that arrived. */
@@ -35,13 +35,13 @@ class Path {
         this.#hellos.push({ at: this.now + ms, ms, thereMs: this.queueMs });
       }
       while (this.#hellos.length > 0 && this.#hellos[0]!.at <= this.now) {
-        const { ms, thereMs, at } = this.#hellos.shift()!;
-        this.window.sample(ms + this.now - at, thereMs, this.#sent, this.now);
+        const { ms, thereMs: oneWayMs, at } = this.#hellos.shift()!;
+        this.window.sample(ms + this.now - at, oneWayMs, this.#sent, this.now);
       }
       while (this.#sent - this.window.arrivedBytes < this.window.bytes) this.#send(lostRate);
       this.window.markLimiting(true);
-      while (this.#underWay.length > 0 && this.#underWay[0]!.at <= this.now) {
-        this.window.onAcked(this.#underWay.shift()!.total, this.#sent, this.now);
+      while (this.#inFlight.length > 0 && this.#inFlight[0]!.at <= this.now) {
+        this.window.onAcked(this.#inFlight.shift()!.total, this.#sent, this.now);
       }
     }
     return this.window.arrivedBytes - before;
@@ -51,7 +51,7 @@ class Path {
     this.#sent += 1000;
     if (lostRate > 0 && this.#sent % (1000 / lostRate) < 1000) this.window.onLoss(1000, 1000);
     this.#freeAt = Math.max(this.#freeAt, this.now) + 1000 / this.bytesPerMs;
-    this.#underWay.push({ total: this.#sent, at: this.#freeAt + this.roundTripMs });
+    this.#inFlight.push({ total: this.#sent, at: this.#freeAt + this.roundTripMs });
   }
 }
 
@@ -125,17 +125,17 @@ Deno.test("on a slow path the window shrinks below its initial size", () => {
 Deno.test("on one machine the window stays at the receiver's buffer share", () => {
   const near = new Path(0.3, 100_000);
   near.run(1000);
-  assert.equal(near.window.bytes, SHARE);
+  assert.equal(near.window.bytes, BUFFER_SHARE_BYTES);
   assert.equal(near.window.rate, Infinity, "timers are too coarse for it");
 });
 
 Deno.test("a window that isn't used doesn't grow", () => {
-  const window = new CongestionWindow(SHARE, true);
+  const window = new CongestionWindow(BUFFER_SHARE_BYTES, true);
   for (let i = 1; i <= 100; i++) {
     window.sample(80, 0, 1000 * i, 80 * i);
     window.onAcked(1000 * i, 1000 * i + 1000, 80 * i);
   }
-  assert.equal(window.bytes, SHARE, "as at first");
+  assert.equal(window.bytes, BUFFER_SHARE_BYTES, "as at first");
   assert.equal(window.limitedBy, "sender");
 });
 
@@ -143,7 +143,7 @@ Deno.test("a reduction is undone if the losses were only late arrivals", () => {
   const path = new Path(80, 5000);
   path.run(2000); // It is still growing, and nothing queues.
   const before = path.window.bytes;
-  // A window shrinks at the end of the second round in which so much is lost.
+  // The window shrinks at the end of the second round with this much loss.
   for (let ms = 0; ms < 400 && path.window.bytes >= 0.9 * before; ms++) {
     if (ms % 80 === 0) path.window.onLoss(before / 4, 1000);
     path.run(1);
@@ -157,9 +157,9 @@ Deno.test("a reduction is undone if the losses were only late arrivals", () => {
 Deno.test("the stream competes for a queue that other flows keep full", () => {
   const path = new Path(40, 1000, (now) => now > 3000 ? 40 : 0);
   path.run(3000);
-  const alone = path.window.bytes;
+  const bytesAlone = path.window.bytes;
   path.run(5000);
-  assert.ok(path.window.bytes > alone, `${path.window.bytes} of ${alone}`);
+  assert.ok(path.window.bytes > bytesAlone, `${path.window.bytes} of ${bytesAlone}`);
 });
 
 Deno.test("after a long silence the window restarts, and is soon as large as before", () => {
@@ -167,39 +167,39 @@ Deno.test("after a long silence the window restarts, and is soon as large as bef
   path.run(3000);
   const before = path.window.bytes;
   path.window.onRepeatedTimeout();
-  let least = Infinity;
+  let minBytes = Infinity;
   for (let i = 0; i < 200; i++) {
     path.run(1);
-    least = Math.min(least, path.window.bytes);
+    minBytes = Math.min(minBytes, path.window.bytes);
   }
-  assert.ok(least < 0.6 * before, `${least} of ${before}`);
+  assert.ok(minBytes < 0.6 * before, `${minBytes} of ${before}`);
   path.run(1000);
   assert.ok(path.run(1000) > 0.9 * 1000 * 5000);
 });
 
 Deno.test("busy processes on the same machine aren't mistaken for a long path", () => {
-  const window = new CongestionWindow(SHARE, true);
+  const window = new CongestionWindow(BUFFER_SHARE_BYTES, true);
   const answersMs = [16, 14, 5, 9, 24, 21, 22, 9, 12, 5, 2, 8, 0.4, 3, 4, 1];
   for (const [i, ms] of [...answersMs, ...answersMs].entries()) {
     const now = 25 * (i + 1);
-    window.startSample(SHARE * i, now - ms);
-    window.sample(ms, 0, SHARE * (i + 1), now);
+    window.startSample(BUFFER_SHARE_BYTES * i, now - ms);
+    window.sample(ms, 0, BUFFER_SHARE_BYTES * (i + 1), now);
     window.markLimiting(true);
-    window.onAcked(SHARE * (i + 1), SHARE * (i + 2), now);
-    assert.equal(window.bytes, SHARE, `after ${i + 1} answers`);
+    window.onAcked(BUFFER_SHARE_BYTES * (i + 1), BUFFER_SHARE_BYTES * (i + 2), now);
+    assert.equal(window.bytes, BUFFER_SHARE_BYTES, `after ${i + 1} answers`);
   }
 });
 
 Deno.test("on one machine only the receiver limits the stream", () => {
-  const window = new CongestionWindow(SHARE, false);
+  const window = new CongestionWindow(BUFFER_SHARE_BYTES, false);
   for (let i = 1; i <= 100; i++) {
-    window.sample(80, 0, SHARE * i, 80 * i);
+    window.sample(80, 0, BUFFER_SHARE_BYTES * i, 80 * i);
     window.markLimiting(true);
-    window.onAcked(SHARE * i, SHARE * (i + 1), 80 * i);
-    window.onAckedOrLost(SHARE * (i + 1), SHARE * (i + 2), 80 * i);
-    assert.equal(window.arrivedBytes, SHARE * i, "what was lost has to arrive first");
+    window.onAcked(BUFFER_SHARE_BYTES * i, BUFFER_SHARE_BYTES * (i + 1), 80 * i);
+    window.onAckedOrLost(BUFFER_SHARE_BYTES * (i + 1), BUFFER_SHARE_BYTES * (i + 2), 80 * i);
+    assert.equal(window.arrivedBytes, BUFFER_SHARE_BYTES * i, "what was lost has to arrive first");
   }
-  assert.equal(window.bytes, SHARE);
+  assert.equal(window.bytes, BUFFER_SHARE_BYTES);
   assert.equal(window.limitedBy, "receiver");
 });
 

@@ -43,7 +43,7 @@ Deno.test("an acknowledgement that no delivery needs gets the full delay, and go
 
 Deno.test("the first segment after an idle period requests an acknowledgement, and the next doesn't", () => {
   const requests = new ImmediateAckPolicy(25);
-  assert.ok(requests.shouldRequest(1000, 1, 0, false, false), "nothing has ever left");
+  assert.ok(requests.shouldRequest(1000, 1, 0, false, false), "nothing has been sent yet");
   assert.ok(!requests.shouldRequest(1024, 2, 1, false, false));
   assert.ok(!requests.shouldRequest(1048, 3, 2, false, false), "24 ms after the one before");
   assert.ok(requests.shouldRequest(1073, 4, 3, false, false));
@@ -56,7 +56,7 @@ Deno.test("a filling window requests one acknowledgement per quarter", () => {
   for (let last = 2; last <= 64; last++) {
     if (requests.shouldRequest(1, last, 0, last > 16, false)) asked.push(last);
   }
-  assert.deepEqual(asked, [17, 23, 31, 42, 56], "each at a quarter of what is under way");
+  assert.deepEqual(asked, [17, 23, 31, 42, 56], "each at a quarter of the segments in flight");
 });
 
 Deno.test("a timed segment requests an acknowledgement", () => {

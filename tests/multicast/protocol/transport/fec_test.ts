@@ -8,11 +8,18 @@ import {
 
 const FAR_MS = 100;
 
-/** A datagram of process 1 comes, or a parity; whether its only segment was missing. */
-function come(report: LossReporter, kind: number = FrameKind.data, isMissing = true): void {
-  const frame = Object.assign(new Frame(2), { kind, from: 1, firstSeq: 1, datagrams: 1 });
+/** Passes the reporter a datagram or a parity from process 1, with a single segment. */
+function receiveDatagram(
+  reporter: LossReporter,
+  kind: number = FrameKind.data,
+  isMissing = true,
+): void {
+  const frame = Object.assign(
+    new Frame(2),
+    { kind, from: 1, firstSeq: 1, datagrams: 1 } satisfies Partial<Frame>,
+  );
   frame.push(0, 0, new Uint8Array(1));
-  report.add(frame, { isMissing: () => isMissing });
+  reporter.add(frame, { isMissing: () => isMissing });
 }
 
 /**
@@ -22,7 +29,7 @@ function come(report: LossReporter, kind: number = FrameKind.data, isMissing = t
 function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
   const sentReports: [number, number][] = [];
   let now = 0;
-  const report = new LossReporter(0, 2, {
+  const reporter = new LossReporter(0, 2, {
     send(to: number, { kind, lostRate }: Frame) {
       assert.deepEqual([to, kind], [1, FrameKind.lost]);
       sentReports.push([now, lostRate]);
@@ -30,9 +37,9 @@ function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
     multicast: () => assert.fail(),
   });
   for (; now < 3000; now++) {
-    if (now % nth === nth - 1) report.onLoss(1, 1);
-    else come(report);
-    report.tick(1, roundTripMs, now);
+    if (now % nth === nth - 1) reporter.onLoss(1, 1);
+    else receiveDatagram(reporter);
+    reporter.tick(1, roundTripMs, now);
   }
   return sentReports;
 }
@@ -54,23 +61,26 @@ Deno.test("a higher loss rate adds parities to a stripe, but never more than it 
   assert.deepEqual([1, 2, 5].map((datagrams) => parityCount(datagrams, 0.3)), [1, 2, 5]);
 });
 
-/** When parities leave, and which, if a datagram leaves every `everyMs`. */
-function parities(everyMs: number, { lastsMs = 200, reportedAt: reportedAt = 0 } = {}): string[] {
-  const left: string[] = [];
+/** Returns which parities are sent and when, if a datagram is sent every `everyMs`. */
+function parities(
+  everyMs: number,
+  { lastsMs: durationMs = 200, reportedAt = 0 } = {},
+): string[] {
+  const sentParities: string[] = [];
   let now = 0;
-  const protection = new FecSender(0, 3, {
-    send: (to: number, { parity }: Frame) => left.push(`${parity} to ${to} at ${now}`),
+  const fec = new FecSender(0, 3, {
+    send: (to: number, { parity }: Frame) => sentParities.push(`${parity} to ${to} at ${now}`),
     multicast: () => assert.fail(),
   });
-  for (; now < lastsMs; now++) {
-    if (now === reportedAt) protection.receiveLossReport(2, 0.01, now);
+  for (; now < durationMs; now++) {
+    if (now === reportedAt) fec.receiveLossReport(2, 0.01, now);
     if (now % everyMs === 0) {
-      const row = protection.addToStripe(0.9, FAR_MS, now);
-      assert.equal(row > 0, now >= reportedAt && now < reportedAt + 2000);
+      const stripe = fec.addToStripe(0.9, FAR_MS, now);
+      assert.equal(stripe > 0, now >= reportedAt && now < reportedAt + 2000);
     }
-    if (now >= protection.deadline) protection.tick(0, now);
+    if (now >= fec.deadline) fec.tick(0, now);
   }
-  return left;
+  return sentParities;
 }
 
 Deno.test("a stripe's parities are sent among the next stripe's datagrams, to the lossy receivers", () => {
@@ -92,47 +102,50 @@ Deno.test("no parities are sent after a long time without losses", () => {
 
 Deno.test("one loss isn't reported forever, and reports stop when the traffic does", () => {
   let reports = 0;
-  const report = new LossReporter(0, 2, { send: () => reports++, multicast: () => assert.fail() });
-  for (let i = 0; i < 100; i++) come(report);
-  report.onLoss(1, 1);
-  for (let now = 0; now < 60_000; now += 100) report.tick(1, FAR_MS, now);
+  const reporter = new LossReporter(0, 2, {
+    send: () => reports++,
+    multicast: () => assert.fail(),
+  });
+  for (let i = 0; i < 100; i++) receiveDatagram(reporter);
+  reporter.onLoss(1, 1);
+  for (let now = 0; now < 60_000; now += 100) reporter.tick(1, FAR_MS, now);
   assert.equal(reports, 1);
   for (let now = 60_000; now < 600_000; now += 100) {
-    come(report);
-    report.tick(1, FAR_MS, now);
+    receiveDatagram(reporter);
+    reporter.tick(1, FAR_MS, now);
   }
   assert.ok(reports < 50, `${reports}`);
 });
 
 Deno.test("a burst gets no more parities than a stripe has datagrams, and they are spread out", () => {
-  const left: number[] = [];
+  const sentParities: number[] = [];
   let now = 0;
-  const protection = new FecSender(0, 2, {
-    send: () => left.push(now),
+  const fec = new FecSender(0, 2, {
+    send: () => sentParities.push(now),
     multicast: () => assert.fail(),
   });
-  protection.receiveLossReport(1, 0.5, now);
-  protection.addToStripe(400, FAR_MS, now);
-  for (; now < 100; now += 0.1) if (now >= protection.deadline) protection.tick(0, now);
-  assert.equal(left.length, 32);
-  assert.ok(left.at(-1)! > 3, `${left.at(-1)}`);
+  fec.receiveLossReport(1, 0.5, now);
+  fec.addToStripe(400, FAR_MS, now);
+  for (; now < 100; now += 0.1) if (now >= fec.deadline) fec.tick(0, now);
+  assert.equal(sentParities.length, 32);
+  assert.ok(sentParities.at(-1)! > 3, `${sentParities.at(-1)}`);
 });
 
 Deno.test("a late datagram doesn't count as lost", () => {
   const reports: number[] = [];
   let now = 0;
-  const report = new LossReporter(0, 2, {
+  const reporter = new LossReporter(0, 2, {
     send: () => reports.push(now),
     multicast: () => assert.fail(),
   });
   // Every tenth arrives twice: recovered from a parity, and 20 ms later, when it already counted as
   // lost.
-  report.onLoss(1, 1);
+  reporter.onLoss(1, 1);
   for (; now < 10_000; now++) {
-    come(report);
-    if (now % 10 === 0) come(report, FrameKind.parity);
-    if (now % 10 === 0 && now >= 20) come(report, FrameKind.data, false);
-    report.tick(1, FAR_MS, now);
+    receiveDatagram(reporter);
+    if (now % 10 === 0) receiveDatagram(reporter, FrameKind.parity);
+    if (now % 10 === 0 && now >= 20) receiveDatagram(reporter, FrameKind.data, false);
+    reporter.tick(1, FAR_MS, now);
   }
   assert.ok(reports.length > 0 && reports.at(-1)! < 6000, `${reports}`);
 });

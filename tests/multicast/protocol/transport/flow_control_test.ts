@@ -8,11 +8,11 @@ const SELF = 0;
  * Simulates a process whose receive buffer delays datagrams by `waitMs`, with the given senders'
  * bytes per millisecond. Returns the limits that it advertised, in bytes per millisecond.
  */
-function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
+function simulate(waitMs: number, rates: readonly number[], ms = 2000): number[] {
   const advertised: number[] = [];
   let answerAt = Infinity;
   let now = 0;
-  const intake = new ReceiveRateLimiter(SELF, rates.length, {
+  const limiter = new ReceiveRateLimiter(SELF, rates.length, {
     send(to: number, { kind, probed }: Frame) {
       assert.deepEqual([to, kind, probed], [SELF, FrameKind.size, SELF]);
       answerAt = now + 2 * waitMs;
@@ -24,28 +24,28 @@ function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
   });
   for (; now < ms; now++) {
     for (const [q, rate] of rates.entries()) {
-      if (rate > 0) intake.add(q, [new Uint8Array(Math.max(0, rate - 16))]);
+      if (rate > 0) limiter.add(q, [new Uint8Array(Math.max(0, rate - 16))]);
     }
     if (now >= answerAt) {
       answerAt = Infinity;
-      intake.receiveProbe(now);
+      limiter.receiveProbe(now);
     }
-    intake.tick(now);
+    limiter.tick(now);
   }
   return advertised;
 }
 
 Deno.test("a busy process limits senders to one and a half times the average rate", () => {
-  const advertised = play(20, [0, 8000, 1000, 3000]);
+  const advertised = simulate(20, [0, 8000, 1000, 3000]);
   assert.ok(advertised.length > 10);
   assert.ok(Math.abs(advertised.at(-1)! - 1.5 * 4000) < 200, `${advertised.at(-1)}`);
 });
 
 Deno.test("nearly idle senders aren't counted, and a single sender is never limited", () => {
-  assert.ok(play(20, [0, 8000, 100]).at(-1)! > 11_000);
+  assert.ok(simulate(20, [0, 8000, 100]).at(-1)! > 11_000);
 });
 
 Deno.test("a process without queueing delay sets no limit", () => {
-  assert.deepEqual(play(1, [0, 8000, 1000]), []);
-  assert.deepEqual(play(20, [0, 5, 5]), [], "too little to measure");
+  assert.deepEqual(simulate(1, [0, 8000, 1000]), []);
+  assert.deepEqual(simulate(20, [0, 5, 5]), [], "too little to measure");
 });

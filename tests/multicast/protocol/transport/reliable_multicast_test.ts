@@ -23,21 +23,21 @@ class Link {
 
   constructor(reorderLimit = GROUP_LIMITS.reorderLimit) {
     const limits = { ...GROUP_LIMITS, reorderLimit };
-    const keep = (frame: Frame) => {
+    const record = (frame: Frame) => {
       const copy = new Frame(2);
       const { flags, sent, clock, firstSeq } = frame;
-      Object.assign(copy, { flags, sent, clock, firstSeq });
+      Object.assign(copy, { flags, sent, clock, firstSeq } satisfies Partial<Frame>);
       copy.acks.set(frame.acks);
       copy.gaps.push(...frame.gaps);
       copy.times.push(...frame.times);
       copy.payloads.push(...frame.payloads);
       this.sent.push(copy);
     };
-    const outbox = { send: (_to: number, frame: Frame) => keep(frame), multicast: keep };
+    const outbox = { send: (_to: number, frame: Frame) => record(frame), multicast: record };
     this.#multicast = new ReliableMulticast(0, 2, new AckMatrix(0, 2), outbox, 0, limits);
   }
 
-  /** Process 1's segments `first` to `last` come, of `total` that there are. */
+  /** Receives process 1's segments `first` to `last`, out of `total`. */
   receive(now: number, first: number, last: number, total = last): void {
     const segments = Array.from({ length: last - first + 1 }, (_, i): Segment => {
       return [(first + i) * 10, SegmentKind.last, Uint8Array.of(first + i)];
@@ -61,7 +61,7 @@ class Link {
     assert.ok(this.#multicast.receive(frame, now, this.#handler));
   }
 
-  /** The last of process 0's segments that has left so far. */
+  /** The last segment that process 0 has sent. */
   get transmitted(): number {
     return Math.max(0, ...this.sent.map(({ firstSeq, times }) => firstSeq - 1 + times.length));
   }
@@ -132,9 +132,9 @@ Deno.test("a segment that found no room is not accepted again under another numb
   link.room = 2;
   link.receive(1, 1, 1, 3); // 1 and 2 are accepted; 3 finds no room and stays where it is.
   link.room = Infinity;
-  link.receive(2, 3, 3); // The origin sends it again.
+  link.receive(2, 3, 3); // The sender retransmits it.
   assert.deepEqual(link.accepted, ["1:1@10=1", "1:2@20=2", "1:3@30=3"]);
-  link.receive(3, 4, 66); // The ring has been gone round; 67 has never been sent.
+  link.receive(3, 4, 66); // The ring buffer has wrapped around; 67 has never been sent.
   assert.equal(link.accepted.at(-1), "1:66@660=66");
   assert.equal(link.accepted.length, 66);
 });
@@ -186,7 +186,7 @@ Deno.test("a duplicate segment is acknowledged, since its sender has missed the 
   assert.equal(link.accepted.length, 3);
 });
 
-Deno.test("acknowledgements don't go on waiting because the first hello was answered late", () => {
+Deno.test("acknowledgements aren't delayed because the first hello was answered late", () => {
   const link = new Link();
   for (const ms of [40, 12]) link.measure(ms);
   link.receive(100, 1, 1);
@@ -201,7 +201,7 @@ Deno.test("no frame announces a segment that waits for the window", () => {
   let acknowledged = 0;
   while (acknowledged < 20) {
     link.tick(now);
-    link.receive(now, 1, 1); // It comes again and again: there are answers without segments too.
+    link.receive(now, 1, 1); // The repeated duplicate causes replies without segments.
     link.tick(now);
     acknowledged = Math.min(acknowledged + 1, link.transmitted);
     link.acknowledge(++now, acknowledged);
@@ -210,7 +210,7 @@ Deno.test("no frame announces a segment that waits for the window", () => {
   for (const { firstSeq, times, sent, clock } of link.sent) {
     transmitted = Math.max(transmitted, firstSeq - 1 + times.length);
     assert.equal(sent, transmitted);
-    // The stamps are 10, 20...: all that is sent later has a higher one than the clock says.
+    // The timestamps are 10, 20...: every later segment's is above the announced clock.
     assert.equal(clock, transmitted < 20 ? 10 * (transmitted + 1) - 1 : 200);
   }
   assert.equal(transmitted, 20);
@@ -280,13 +280,13 @@ Deno.test("requested segments are retransmitted immediately, and no others", () 
   link.tick(0);
   link.acknowledge(5, 2, [1, 3, 6, 6, 9, 40]);
   link.tick(5);
-  const again = link.sent.slice(1).map(({ firstSeq, times }) => [firstSeq, times.length]);
-  assert.deepEqual(again, [[3, 1], [6, 1], [9, 1]]);
+  const retransmitted = link.sent.slice(1).map(({ firstSeq, times }) => [firstSeq, times.length]);
+  assert.deepEqual(retransmitted, [[3, 1], [6, 1], [9, 1]]);
 });
 
 Deno.test("each lost datagram of a burst is counted", () => {
-  const taker = { hasRoom: () => true, take() {} };
-  const incoming = new IncomingStream(GROUP_LIMITS, new RttEstimator(), taker);
+  const consumer = { hasRoom: () => true, take() {} };
+  const incoming = new IncomingStream(GROUP_LIMITS, new RttEstimator(), consumer);
   for (let seq = 1; seq < 10; seq += 2) {
     incoming.receive(seq, 0, 0, new Uint8Array(1), 0);
     incoming.noteExists(10, 0);

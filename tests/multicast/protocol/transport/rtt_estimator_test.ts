@@ -120,7 +120,7 @@ Deno.test("after a timeout, the first timeout stays doubled until a measurement 
   roundTrip.onTimeout();
   roundTrip.onTimeout();
   assert.equal(roundTrip.firstTimeoutMs, 4 * base);
-  assert.equal(roundTrip.timeoutMs(), base, "what is asked for has its own attempts");
+  assert.equal(roundTrip.timeoutMs(), base, "requests have their own backoff");
   roundTrip.sample(40);
   assert.equal(roundTrip.firstTimeoutMs, roundTrip.timeoutMs());
 });

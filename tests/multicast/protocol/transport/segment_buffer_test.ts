@@ -3,8 +3,7 @@ import fc from "fast-check";
 import { SegmentBuffer } from "../../../../src/multicast/protocol/transport/segment_buffer.ts";
 
 /**
- * Where a window may begin: at the first segment, where numbers no longer fit into 31 bits, and
- * below the last number that there is.
+ * Window starts: the first segment, where numbers no longer fit into 31 bits, and near the maximum.
  */
 const STARTS = [1, 2 ** 31 - 300, 2 ** 32 - 50_000];
 
@@ -50,7 +49,7 @@ Deno.test("a segment beyond the window is refused and changes nothing", () => {
   assert.deepEqual([ring.timeAt(10), ring.timeAt(137)], [100, 1370]);
 });
 
-Deno.test("a full window moves on for ever", () => {
+Deno.test("a full window can advance indefinitely", () => {
   for (const start of STARTS) {
     const ring = new SegmentBuffer(256);
     for (let seq = start; seq < start + 2000; seq++) {
@@ -113,7 +112,7 @@ Deno.test("a ring holds what a map would, whatever is stored and dropped", () =>
               segment,
             );
           }
-          // A ring begins with room for 64.
+          // The buffer's initial capacity is 64.
           for (let seq = first; seq < first + 64; seq++) {
             assert.equal(ring.has(seq), model.has(seq), `segment ${seq}`);
           }

@@ -21,7 +21,7 @@ Deno.test("a member that leaves right after joining isn't admitted again", () =>
   const third = world.add();
   third.group.join(world.peers.map(({ self }) => self));
   assert.ok(world.until(() => third.members.length === 3));
-  // A request that was still on its way.
+  // A join request that was still in flight.
   const message = { group: 77, view: 0, from: third.group.self };
   for (const { group } of world.peers.slice(0, 2)) {
     group.receive({ ...message, body: { type: "join", heard: [0, 1] } }, world.now);

@@ -31,7 +31,7 @@ export class Peer implements ViewSyncOutbox {
   readonly #world: World;
   readonly #runs = new Map<number, { reader: DatagramReader; frame: Frame }>();
   readonly group: ViewSyncGroup;
-  /** Its application: what it has delivered, as `2:7` for message 7 of process 2. */
+  /** The application's state: its deliveries, as `2:7` for message 7 of process 2. */
   log: string[] = [];
   /** The length of the log that the last state transfer brought. */
   restored = -1;
@@ -39,7 +39,7 @@ export class Peer implements ViewSyncOutbox {
   isAlive = true;
   /** The end of its pause. */
   pausedUntil: Millis = -Infinity;
-  /** How many messages it has yet to multicast, and how long it pauses between two. */
+  /** The number of messages left to multicast, and the maximum pause between two. */
   left = 0;
   intervalMs: Millis = 5;
   nextAt: Millis = 0;
@@ -47,8 +47,8 @@ export class Peer implements ViewSyncOutbox {
   constructor(world: World, readonly id: number, readonly port: number, order: Order) {
     this.#world = world;
     const self = { id, incarnation: 0, name: `p${id}`, host: "10.0.0.1", port };
-    const { failureTimeoutMs, survivorsGoOn } = world;
-    const mayContinue = () => survivorsGoOn;
+    const { failureTimeoutMs, survivorsMayContinue } = world;
+    const mayContinue = () => survivorsMayContinue;
     const options = { order, fragmentBytes: () => 100, failureTimeoutMs, mayContinue };
     this.group = new ViewSyncGroup(self, options, this);
   }
@@ -57,7 +57,7 @@ export class Peer implements ViewSyncOutbox {
     return this.group.self;
   }
 
-  /** The members that it knows, by process. */
+  /** The IDs of the members of its view. */
   get members(): number[] {
     return (this.group.view?.members ?? []).map(({ id }) => id);
   }
@@ -69,9 +69,9 @@ export class Peer implements ViewSyncOutbox {
       return;
     }
     for (const [run, { reader, frame }] of this.#runs) {
-      const reading = reader.read(bytes, frame);
-      if (reading === "other run") continue;
-      if (reading === "malformed") throw new Error(`${this.id} got a malformed datagram`);
+      const result = reader.read(bytes, frame);
+      if (result === "other run") continue;
+      if (result === "malformed") throw new Error(`${this.id} got a malformed datagram`);
       this.group.receiveFrame(run, frame, now);
       return;
     }
@@ -116,9 +116,9 @@ export class Peer implements ViewSyncOutbox {
 
   restore(state: Uint8Array): void {
     const log = new TextDecoder().decode(state).split(" ").filter((name) => name !== "");
-    const had = new Set(this.log);
+    const known = new Set(this.log);
     this.restored = log.length;
-    this.log = [...this.log, ...log.filter((name) => !had.has(name))];
+    this.log = [...this.log, ...log.filter((name) => !known.has(name))];
   }
 
   onEvent(event: ViewSyncEvent): void {
@@ -126,36 +126,36 @@ export class Peer implements ViewSyncOutbox {
   }
 }
 
-type Happening = { readonly to: Peer; readonly bytes: Uint8Array } | (() => void);
+type WorldEvent = { readonly to: Peer; readonly bytes: Uint8Array } | (() => void);
 
-/** The network's treatment of a membership message or a frame. */
+/** Returns whether a membership message or a frame (null) gets through. */
 export type Fate = (from: Peer, to: Peer, message: ViewMessage | null) => boolean;
 
 export class World {
   now: Millis = 0;
   readonly peers: Peer[] = [];
-  readonly #queue = new DueQueue<Happening>();
+  readonly #queue = new DueQueue<WorldEvent>();
   readonly #random = new Random(7);
-  /** Whether something arrives, and how long it takes. */
+  /** Decide whether a datagram arrives, and how long it takes. */
   passes: Fate = () => true;
   delayOf: (from: Peer, to: Peer) => Millis = () => this.#random.between(1, 2);
 
   constructor(
     readonly order: Order = "lamport",
     readonly failureTimeoutMs: Millis = 1000,
-    readonly survivorsGoOn = false,
+    readonly survivorsMayContinue = false,
   ) {}
 
-  /** A group of this many, each of which multicasts so many messages. */
-  static begin(size: number, messages: number, order?: Order, survivorsGoOn = false): World {
-    const world = new World(order, 1000, survivorsGoOn);
+  /** Creates a group of `size` members, each of which multicasts `messages` messages. */
+  static begin(size: number, messages: number, order?: Order, survivorsMayContinue = false): World {
+    const world = new World(order, 1000, survivorsMayContinue);
     for (let id = 0; id < size; id++) world.add().left = messages;
     const members = world.peers.map(({ self }) => self);
     for (const { group } of world.peers) group.create(77, members, 0);
     return world;
   }
 
-  /** A new process, on a port of its own or on that of a dead one. */
+  /** Adds a process, on a new port or on that of a dead process. */
   add(port = 7000 + this.peers.length): Peer {
     const peer = new Peer(this, this.peers.length, port, this.order);
     this.peers.push(peer);
@@ -180,8 +180,8 @@ export class World {
     return this.peers.filter(({ isAlive }) => isAlive);
   }
 
-  at(at: Millis, act: () => void): void {
-    this.#queue.push(at, act);
+  at(schedule: Millis, action: () => void): void {
+    this.#queue.push(schedule, action);
   }
 
   send(from: Peer, port: number, bytes: Uint8Array, message: ViewMessage | null = null): void {
@@ -200,13 +200,12 @@ export class World {
         return condition();
       }
       this.now = Math.max(this.now, next);
-      while (this.#queue.nextDue <= this.now) this.#happen(this.#queue.pop()!);
+      while (this.#queue.nextDue <= this.now) this.#dispatch(this.#queue.pop()!);
       for (const peer of this.alive) if (this.#dueAt(peer) <= this.now) this.#turn(peer);
     }
     return true;
   }
 
-  /** Lets this much time pass. */
   pass(ms: Millis): void {
     this.until(() => false, ms);
   }
@@ -226,17 +225,17 @@ export class World {
   /** Whether no process has own messages in flight. */
   get isQuiet(): boolean {
     return this.alive.every((peer) => {
-      const own = peer.log.filter((name) => name.startsWith(`${peer.id}:`)).length;
-      return own === peer.group.multicastCount;
+      const ownCount = peer.log.filter((name) => name.startsWith(`${peer.id}:`)).length;
+      return ownCount === peer.group.multicastCount;
     });
   }
 
-  #happen(happening: Happening): void {
-    if (typeof happening === "function") return happening();
-    const { to } = happening;
+  #dispatch(event: WorldEvent): void {
+    if (typeof event === "function") return event();
+    const { to } = event;
     if (!to.isAlive) return;
-    if (this.now < to.pausedUntil) this.#queue.push(to.pausedUntil, happening);
-    else to.receive(happening.bytes);
+    if (this.now < to.pausedUntil) this.#queue.push(to.pausedUntil, event);
+    else to.receive(event.bytes);
   }
 
   #dueAt({ group, left, nextAt, pausedUntil }: Peer): Millis {

@@ -6,17 +6,17 @@ import { Random } from "../../../../src/base/random.ts";
 import { World } from "./members_world.ts";
 
 for (const size of [3, 5, 9]) {
-  for (const deaf of [0, size - 1]) {
-    Deno.test(`${size} members: ${deaf} can send but not receive: the others soon continue`, () => {
+  for (const sendOnlyId of [0, size - 1]) {
+    Deno.test(`${size} members: ${sendOnlyId} can send but not receive: the others soon continue`, () => {
       const world = World.begin(size, 300);
       for (const peer of world.peers) peer.intervalMs = 40;
-      world.at(200, () => world.passes = (_, to) => to.id !== deaf);
+      world.at(200, () => world.passes = (_, to) => to.id !== sendOnlyId);
       world.pass(500);
       const other = world.peers[1]!;
       assert.ok(world.until(() => other.members.length === size - 1, 4000), "a view without it");
       const views = other.events.length;
       world.pass(3000);
-      assert.equal(other.events.length, views, "nobody comes and goes");
+      assert.equal(other.events.length, views, "the membership is stable");
       world.passes = () => true;
       assert.ok(world.until(() => world.isSettled, 60_000));
     });
@@ -24,7 +24,7 @@ for (const size of [3, 5, 9]) {
 }
 
 for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
-  Deno.test(`nothing gets from ${from} to ${to}, but back: a majority goes on`, () => {
+  Deno.test(`the link from ${from} to ${to} fails in one direction: a majority continues`, () => {
     const world = World.begin(4, 300);
     for (const peer of world.peers) peer.intervalMs = 40;
     world.at(200, () => world.passes = (a, b) => a.id !== from || b.id !== to);
@@ -32,7 +32,7 @@ for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
     assert.ok(world.until(() => others.every(({ members }) => members.length === 3), 5000));
     const views = others[0]!.events.length;
     world.pass(5000);
-    assert.equal(others[0]!.events.length, views, "nobody comes and goes");
+    assert.equal(others[0]!.events.length, views, "the membership is stable");
     world.passes = () => true;
     assert.ok(world.until(() => world.isSettled, 60_000));
   });
@@ -46,8 +46,8 @@ for (const order of ORDERS) {
       for (const peer of world.peers) peer.intervalMs = 40;
       world.at(500, () => world.passes = (a, b) => a.id !== from || b.id !== to);
       const others = world.peers.filter(({ id }) => id !== from && id !== to);
-      const goOn = () => others.every(({ members }) => members.length === 4);
-      assert.ok(world.until(goOn, 5000), `from ${from} to ${to}`);
+      const haveContinued = () => others.every(({ members }) => members.length === 4);
+      assert.ok(world.until(haveContinued, 5000), `from ${from} to ${to}`);
       world.passes = () => true;
       assert.ok(world.until(() => world.isSettled, 60_000));
     }

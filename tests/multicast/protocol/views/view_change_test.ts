@@ -17,7 +17,7 @@ interface Message {
 }
 
 /** Lets the members of a view coordinate, and returns their decisions. */
-function agree(random: Random): number[] {
+function runViewChange(random: Random): number[] {
   const size = random.chance(0.7) ? 3 : 5;
   const members = Array.from({ length: size }, (_, id) => (
     { id, incarnation: 0, name: `p${id}`, host: "peer", port: 7000 + id }
@@ -30,7 +30,7 @@ function agree(random: Random): number[] {
   const proposals = new Map<number, number>();
   const acceptors = new Map<number, Set<ProcessId>>();
   /** The members that each one can't reach at the moment: always a minority. */
-  const unheard: ProcessId[][] = members.map(() => []);
+  const unreachable: ProcessId[][] = members.map(() => []);
   const viewChanges = members.map((_, self) => {
     const context: ConstructorParameters<typeof ViewChange>[2] = {
       freeze: () => ({ held: cut, time: 0, unheard: [], hasState: true }),
@@ -46,14 +46,14 @@ function agree(random: Random): number[] {
       obtain: () => random.chance(0.8),
       mayContinue: () => false,
     };
-    const isUnreachable = (p: ProcessId) => unheard[self]!.includes(p);
-    const absences = {
+    const isUnreachable = (p: ProcessId) => unreachable[self]!.includes(p);
+    const detector = {
       hasCrashed: () => false,
       isDead: () => false,
       isUnreachable,
       heartbeatMs: 0,
     };
-    return new ViewChange(view, self, context, absences);
+    return new ViewChange(view, self, context, detector);
   });
   const changeRate = random.between(0.05, 0.5);
   const lossRate = random.between(0, 0.3);
@@ -66,7 +66,7 @@ function agree(random: Random): number[] {
       const others = members.map(({ id }) => id).filter((p) =>
         p !== coordinator && random.chance(0.5)
       );
-      unheard[coordinator] = others.slice(0, (size - 1) / 2);
+      unreachable[coordinator] = others.slice(0, (size - 1) / 2);
       if (random.chance(0.7)) viewChanges[coordinator]!.start();
     }
     viewChanges[random.chance(0.8) ? coordinator : random.below(size)]!.tick(now);
@@ -85,14 +85,14 @@ function agree(random: Random): number[] {
     2 * count > size ? [proposals.get(ballot)!] : []
   );
   const decided = viewChanges.flatMap(({ decided }) => decided === null ? [] : [decided.time]);
-  for (const time of decided) assert.ok(accepted.includes(time), "most have accepted it");
+  for (const time of decided) assert.ok(accepted.includes(time), "a majority has accepted it");
   return decided;
 }
 
 Deno.test("only one successor is decided, whichever members coordinate and whatever is lost", () => {
   let competitions = 0;
   for (let seed = 0; seed < 10_000; seed++) {
-    const decided = agree(new Random([seed, 1]));
+    const decided = runViewChange(new Random([seed, 1]));
     assert.ok(new Set(decided).size <= 1, `seed ${seed}: ${decided}`);
     if (decided.length > 1) competitions++;
   }

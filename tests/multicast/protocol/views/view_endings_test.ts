@@ -21,13 +21,13 @@ function startWithJoiner(order: Order): { world: World; peers: [Peer, Peer, Peer
 }
 
 /** Kills a process, and gives all others proof of it. */
-function end(world: World, peer: Peer): void {
+function killWithProof(world: World, peer: Peer): void {
   world.kill(peer.id);
   for (const { group } of world.alive) group.markDead(peer.self);
 }
 
 /** Asserts that the dead member's log is a prefix of the others'. */
-function checkDead({ peers, alive }: World): void {
+function assertDeadLogsArePrefixes({ peers, alive }: World): void {
   const { log } = alive[0]!;
   for (const dead of peers.filter(({ isAlive }) => !isAlive)) {
     assert.deepEqual(dead.log, log.slice(0, dead.log.length), `${dead.id} delivered more`);
@@ -38,22 +38,22 @@ Deno.test("a joiner that is missing a message still joins, if its view ends befo
   const { world, peers: [first, second, joiner] } = startWithJoiner("lamport");
   world.passes = withoutFrames(first, joiner);
   world.pass(8);
-  assert.equal(joiner.restored, -1, "its state is still on the way");
-  end(world, second);
+  assert.equal(joiner.restored, -1, "its state is still in transit");
+  killWithProof(world, second);
   world.pass(20);
   world.passes = () => true;
   assert.ok(world.until(() => world.isSettled));
-  checkDead(world);
+  assertDeadLogsArePrefixes(world);
 });
 
 Deno.test("sequencer: a dead member's deliveries aren't lost if only a joiner has them", () => {
   const { world, peers: [first, second, joiner] } = startWithJoiner("sequencer");
   world.passes = withoutFrames(first, second);
   world.pass(8);
-  assert.equal(joiner.restored, -1, "its state is still on the way");
-  end(world, first);
+  assert.equal(joiner.restored, -1, "its state is still in transit");
+  killWithProof(world, first);
   assert.ok(world.until(() => world.isSettled));
-  checkDead(world);
+  assertDeadLogsArePrefixes(world);
 });
 
 Deno.test("sequencer: a dead member's deliveries aren't lost if only a leaving member has them", () => {
@@ -63,12 +63,12 @@ Deno.test("sequencer: a dead member's deliveries aren't lost if only a leaving m
   world.pass(100);
   world.passes = withoutFrames(first, second);
   world.pass(20);
-  end(world, first);
+  killWithProof(world, first);
   third.group.leave();
   assert.ok(world.until(() => third.group.left));
   world.kill(third.id);
   assert.ok(world.until(() => world.isSettled));
-  checkDead(world);
+  assertDeadLogsArePrefixes(world);
 });
 
 Deno.test("a member vanishes with messages that only it has, after reporting them", () => {
@@ -85,7 +85,7 @@ Deno.test("a member vanishes with messages that only it has, after reporting the
   assert.ok(world.until(() => world.peers[0]!.members.length === 3));
   assert.ok(
     world.now - since < 1.5 * world.failureTimeoutMs,
-    "nobody waits longer than for its silence",
+    "the wait is limited by the failure timeout",
   );
 });
 
@@ -130,9 +130,9 @@ Deno.test("two halves that couldn't reach each other continue together, and no m
 Deno.test("the only member with the state stays until the joiners have it", () => {
   const world = World.begin(1, 3);
   const first = world.peers[0]!;
-  world.delayOf = () => 1; // So they all come at the same moment.
+  world.delayOf = () => 1; // So all join requests arrive at the same moment.
   for (let i = 0; i < 4; i++) world.add().group.join([first.self]);
-  // Only one of them hears that it is inside, and doesn't get the state yet.
+  // Only one joiner learns of its admission, and it doesn't get the state yet.
   world.passes = (_from, to, message) =>
     message !== null && (message.body.type !== "decided" || to.id < 2);
   assert.ok(world.until(() => first.members.length === 5));

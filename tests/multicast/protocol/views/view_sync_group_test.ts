@@ -6,17 +6,17 @@ import { World } from "./members_world.ts";
 
 /** The orders that support view changes. */
 const VIEW_SYNC_ORDERS = ORDERS.filter((order) => order !== "none");
-const TOTAL = ["lamport", "sequencer"];
+const TOTAL_ORDERS = ["lamport", "sequencer"];
 
 /** All live members have the same log, and the dead members' logs agree with it. */
-function checkLogs(world: World): void {
+function assertConsistentLogs(world: World): void {
   const [first, ...others] = world.alive;
   assert.equal(new Set(first!.log).size, first!.log.length, "nothing twice");
   for (const { log } of others) {
-    if (TOTAL.includes(world.order)) assert.deepEqual(log, first!.log);
+    if (TOTAL_ORDERS.includes(world.order)) assert.deepEqual(log, first!.log);
     else assert.deepEqual(log.toSorted(), first!.log.toSorted());
   }
-  if (!TOTAL.includes(world.order)) return;
+  if (!TOTAL_ORDERS.includes(world.order)) return;
   for (const { log, isAlive } of world.peers) {
     if (!isAlive) assert.deepEqual(log, first!.log.slice(0, log.length), "delivered, then lost");
   }
@@ -27,7 +27,7 @@ for (const order of VIEW_SYNC_ORDERS) {
     const world = World.begin(5, 200, order);
     world.at(100, () => world.kill(2));
     assert.ok(world.until(() => world.isSettled));
-    checkLogs(world);
+    assertConsistentLogs(world);
     assert.deepEqual(world.peers[0]!.members, [0, 1, 3, 4]);
     const view = world.peers[0]!.events.at(-1)!;
     assert.ok(
@@ -35,7 +35,7 @@ for (const order of VIEW_SYNC_ORDERS) {
     );
   });
 
-  Deno.test(`${order}: split in two and three, then healed: the three go on, the two come back`, () => {
+  Deno.test(`${order}: split in two and three, then healed: the three continue, and the two rejoin`, () => {
     const world = World.begin(5, 300, order);
     for (const peer of world.peers) peer.intervalMs = 30;
     world.at(300, () => world.passes = (from, to) => (from.id < 2) === (to.id < 2));
@@ -52,12 +52,12 @@ for (const order of VIEW_SYNC_ORDERS) {
     assert.deepEqual([minority, majority].map(({ group }) => group.isCutOff), [true, false]);
     const before = majority.log.length;
     assert.ok(world.until(() => majority.log.length > before));
-    if (TOTAL.includes(order)) {
+    if (TOTAL_ORDERS.includes(order)) {
       assert.deepEqual(minority.log, majority.log.slice(0, minority.log.length));
     }
     world.passes = () => true;
     assert.ok(world.until(() => world.isSettled));
-    checkLogs(world);
+    assertConsistentLogs(world);
     assert.equal(world.peers[0]!.self.incarnation, 1);
     assert.ok(world.peers.every(({ group }) => !group.isCutOff));
   });
@@ -67,7 +67,7 @@ for (const order of VIEW_SYNC_ORDERS) {
     world.at(200, () => world.kill(2));
     world.at(300, () => world.restart(2, 100));
     assert.ok(world.until(() => world.isSettled));
-    checkLogs(world);
+    assertConsistentLogs(world);
     assert.ok(world.peers[3]!.restored > 0);
   });
 }
@@ -78,14 +78,14 @@ Deno.test("a coordinator is killed between freezing the others and deciding: ano
   let proposals = 0;
   world.passes = (from, _to, message) => {
     if (message?.body.type !== "propose" || from.id !== 0) return from.isAlive;
-    // One member accepts what the others never hear of.
+    // One member accepts a proposal that the others never receive.
     if (proposals++ === 0) return true;
     world.kill(0);
     return false;
   };
   assert.ok(world.until(() => !world.peers[0]!.isAlive));
   assert.ok(world.until(() => world.isSettled));
-  checkLogs(world);
+  assertConsistentLogs(world);
   assert.deepEqual(world.peers[1]!.members, [1, 2, 3]);
 });
 
@@ -101,7 +101,7 @@ Deno.test("a coordinator is killed when one member has installed the next view: 
   };
   assert.ok(world.until(() => !world.peers[0]!.isAlive));
   assert.ok(world.until(() => world.isSettled));
-  checkLogs(world);
+  assertConsistentLogs(world);
   const second = world.alive.map(({ events }) =>
     events.find((n) => n.type === "view" && n.number === 2)
   );
@@ -117,11 +117,11 @@ Deno.test("two join during each other's state transfer: both get the state of th
     world.peers[3]!.group.join(world.peers.slice(0, 3).map(({ self }) => self));
   });
   world.until(() => world.peers[0]!.members.includes(3));
-  assert.equal(world.peers[3]!.restored, -1, "its state is still on the way");
+  assert.equal(world.peers[3]!.restored, -1, "its state is still in transit");
   world.add().left = 50;
   world.peers[4]!.group.join(world.peers.slice(0, 3).map(({ self }) => self));
   assert.ok(world.until(() => world.isSettled));
-  checkLogs(world);
+  assertConsistentLogs(world);
   for (const { events, restored, log } of world.peers.slice(3)) {
     assert.ok(restored > 0 && restored < log.length);
     assert.equal(events[0]!.type, "view");
@@ -159,7 +159,7 @@ Deno.test("crashed and joined again, fifty times: the fiftieth joins as quickly 
     joins.push(world.now - since);
     assert.ok(world.until(() => world.isSettled));
   }
-  checkLogs(world);
+  assertConsistentLogs(world);
   assert.ok(Math.max(...joins.slice(-10)) <= 1.5 * Math.max(...joins.slice(0, 10)), joins.join());
 });
 
@@ -180,14 +180,16 @@ Deno.test("a slow member restarts repeatedly: the others keep delivering", () =>
   world.until(() => {
     const length = world.peers[0]!.log.length;
     if (length > count) {
-      [longest, since, count] = [Math.max(longest, world.now - since), world.now, length];
+      longest = Math.max(longest, world.now - since);
+      since = world.now;
+      count = length;
     }
     return false;
   }, 28_000);
   assert.ok(longest < 300, `a delivery took ${longest} ms`);
 });
 
-Deno.test("one link of three is cut: a majority goes on, and stays as it is", () => {
+Deno.test("one link of three is cut: a majority continues in a stable view", () => {
   const world = World.begin(3, 300);
   for (const peer of world.peers) peer.intervalMs = 40;
   world.at(200, () => world.passes = (from, to) => from.id + to.id !== 1 || from.id === to.id);
@@ -196,10 +198,10 @@ Deno.test("one link of three is cut: a majority goes on, and stays as it is", ()
   const views = world.peers[2]!.events.length;
   world.pass(5000);
   assert.deepEqual(world.peers[2]!.members, members);
-  assert.equal(world.peers[2]!.events.length, views, "nobody comes and goes");
+  assert.equal(world.peers[2]!.events.length, views, "the membership is stable");
   world.passes = () => true;
   assert.ok(world.until(() => world.isSettled, 60_000));
-  checkLogs(world);
+  assertConsistentLogs(world);
 });
 
 Deno.test("two members that can't reach each other suspect a third: one soon yields to the other", () => {
@@ -212,21 +214,21 @@ Deno.test("two members that can't reach each other suspect a third: one soon yie
   assert.ok(world.until(() => world.peers[3]!.members.length === 3, 3000));
   world.passes = () => true;
   assert.ok(world.until(() => world.isSettled, 60_000));
-  checkLogs(world);
+  assertConsistentLogs(world);
 });
 
 Deno.test("of two members, one blocks when the other is silent, and continues when it is dead", () => {
   const world = World.begin(2, 500);
   world.at(100, () => world.kill(1));
-  const one = world.peers[0]!;
+  const survivor = world.peers[0]!;
   const other = world.peers[1]!;
-  assert.ok(world.until(() => one.events.at(-1)!.type === "halted"));
-  const length = one.log.length;
+  assert.ok(world.until(() => survivor.events.at(-1)!.type === "halted"));
+  const length = survivor.log.length;
   world.pass(5000);
-  assert.equal(one.log.length, length);
-  one.group.markDead(other.self);
+  assert.equal(survivor.log.length, length);
+  survivor.group.markDead(other.self);
   assert.ok(world.until(() => world.isSettled));
-  assert.deepEqual(one.members, [0]);
+  assert.deepEqual(survivor.members, [0]);
 });
 
 Deno.test("a paused process wakes up excluded, delivers nothing meanwhile, and rejoins", () => {
@@ -237,7 +239,7 @@ Deno.test("a paused process wakes up excluded, delivers nothing meanwhile, and r
   assert.ok(world.until(() => world.peers[1]!.events.at(-1)!.type === "outside"));
   assert.equal(world.peers[1]!.log.length, length);
   assert.ok(world.until(() => world.isSettled, 60_000));
-  checkLogs(world);
+  assertConsistentLogs(world);
 });
 
 Deno.test("a leaving member is removed immediately, and all its messages are delivered", () => {
