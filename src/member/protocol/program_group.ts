@@ -187,9 +187,9 @@ export class ProgramGroup extends NamedGroup {
 
   /** The names of the members whose programs are behind with reading, in view order. */
   get behind(): readonly string[] {
-    const { behind: laggingNames } = this.#replica;
-    if (laggingNames.size === 0) return [];
-    return this.members.filter(({ id }) => laggingNames.has(id)).map(({ name }) => name);
+    const { behind: laggingIds } = this.#replica;
+    if (laggingIds.size === 0) return [];
+    return this.members.filter(({ id }) => laggingIds.has(id)).map(({ name }) => name);
   }
 
   /** The number of messages that the program has submitted, including rejected ones. */
@@ -321,17 +321,17 @@ export class ProgramGroup extends NamedGroup {
 
   /** Whether a queued message may be handed to the group. */
   get #canHandOver(): boolean {
-    const { behind: laggingNames, lacksSnapshot: needsSnapshot, hasConflict } = this.#replica;
+    const { behind: laggingIds, lacksSnapshot: needsSnapshot, hasConflict } = this.#replica;
     return this.#nextIndex < this.#queue.length && !needsSnapshot && !hasConflict && !this.isHeld &&
-      (laggingNames.size === 0 || this.behind.length === 0);
+      (laggingIds.size === 0 || this.behind.length === 0);
   }
 
   /** Repeats this program's backpressure for joiners, and clears that of departed members. */
   #onNewView(): void {
-    const { behind: laggingNames, isBehind } = this.#replica;
+    const { behind: laggingIds, isBehind } = this.#replica;
     this.#replica.isInNewView = false;
-    for (const id of laggingNames) {
-      if (!this.members.some((member) => member.id === id)) laggingNames.delete(id);
+    for (const id of laggingIds) {
+      if (!this.members.some((member) => member.id === id)) laggingIds.delete(id);
     }
     if (isBehind) this.#sendFlowControl(MessageKind.behind);
   }

@@ -50,21 +50,21 @@ export class OrderTraffic {
   }
 
   /** Sends a datagram to slot `to`. Targeted datagrams have a higher loss rate. */
-  send(sender: SimulatedNode, to: number, sentBytes: Uint8Array, isTargeted: boolean): void {
+  send(sender: SimulatedNode, to: number, bytes: Uint8Array, isTargeted: boolean): void {
     const { network, calmTracker, observer, slots, time: { now } } = this.#world;
     const from = sender.slot;
     const sequence = this.#arrivals.sent();
-    this.bytes += sentBytes.length;
+    this.bytes += bytes.length;
     const outcome = network.transmit(
       from,
       to,
       now,
       (at, isDuplicate) => {
         calmTracker.recordDelay(at - now);
-        this.arriveAt(at, { from, to, sequence, isDuplicate, bytes: sentBytes });
+        this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
       },
       isTargeted ? TARGETED_LOSS_RATE : 0,
-      sentBytes.length + HEADER_BYTES,
+      bytes.length + HEADER_BYTES,
     );
     if (outcome === "lost" || outcome === "cut") calmTracker.recordFault(now);
     if (observer === null) return;
@@ -73,7 +73,7 @@ export class OrderTraffic {
       number: sequence,
       from: sender.number,
       to: receiver,
-      bytes: sentBytes,
+      bytes,
       outcome,
     };
     observer.sent(datagram, now / 1000);
@@ -84,13 +84,13 @@ export class OrderTraffic {
   }
 
   #arrive(packet: Packet): void {
-    const { to, from, sequence, bytes: sentBytes } = packet;
+    const { to, from, sequence, bytes } = packet;
     const { slots, counts, time, options } = this.#world;
     traceEvent(time, "arrive", to);
     const node = slots[to]!;
     if (node.gone) return this.drop(packet);
     if (this.#arrivals.isOvertaken(sequence, from, to)) counts.reordered++;
-    time.note(sentBytes.length);
+    time.note(bytes.length);
     if (node.isSlow && time.now < options.faultPeriodMs * 1000) this.#bufferForSlow(node, packet);
     else if (node.pauses > 0) this.#bufferForPaused(node, packet);
     else this.deliver(packet);
@@ -112,10 +112,10 @@ export class OrderTraffic {
     const { slots, onReceived, time } = this.#world;
     const { process, number } = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
-    const sentBytes = packet.bytes;
-    const reply = sentBytes[0] === PROBE_FIRST_BYTE ? answerProbe(sentBytes) : null;
+    const bytes = packet.bytes;
+    const reply = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (reply !== null) return this.send(slots[packet.to]!, packet.from, reply, false);
-    process.receive(sentBytes, time.nowMs);
+    process.receive(bytes, time.nowMs);
     onReceived(number);
   }
 

@@ -33,9 +33,9 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
    * held.
    * @param faults The fault counts, all zero.
    */
-  constructor(optionalViolationCounts: readonly string[], faults: FaultCountsOf<Run>) {
+  constructor(optionalProperties: readonly string[], faults: FaultCountsOf<Run>) {
     this.faults = faults;
-    for (const property of optionalViolationCounts) this.notPromised.set(property, 0);
+    for (const property of optionalProperties) this.notPromised.set(property, 0);
   }
 
   /** Adds a run. The hash depends on the order of the runs. */

@@ -94,7 +94,7 @@ const RECEIVER_OFFSET = 2 + SESSION_BYTES + 6;
 /** How many captured datagrams the attacker keeps. */
 const MAX_CAPTURED = 200;
 
-const ATTACKS = ["change", "cut", "repeat", "return", "redirect", "invent"] as const;
+const ATTACKS = ["modify", "truncate", "replay", "reflect", "redirect", "forge"] as const;
 
 export interface AttackerOptions {
   /** A PRNG stream that only the attacker uses. */
@@ -174,7 +174,7 @@ export class Attacker {
   #deliverInFlight(reflectedSlot: number | null = null): void {
     for (let i = 0; i < this.#inFlight.length; i++) {
       const { datagram, from, to } = this.#inFlight[i]!;
-      if (from === reflectedSlot) this.#inject(datagram, from, to, "return");
+      if (from === reflectedSlot) this.#inject(datagram, from, to, "reflect");
       else this.#ciphers[to]?.receive(datagram, from, this.#nowMs);
     }
     this.#inFlight = [];
@@ -195,11 +195,11 @@ export class Attacker {
     const { datagram, from, to } = captured;
     const attack = ATTACKS[random.below(ATTACKS.length)]!;
     const forged = this.#forge(datagram, attack);
-    const target = attack === "return" ? from : attack === "redirect" ? random.below(slots) : to;
+    const target = attack === "reflect" ? from : attack === "redirect" ? random.below(slots) : to;
     if (forged !== datagram || !this.#mayAccept(target, captured)) {
       this.#inject(forged, target, random.below(slots), attack);
     }
-    this.#deliverInFlight(attack === "return" ? target : null);
+    this.#deliverInFlight(attack === "reflect" ? target : null);
   }
 
   /**
@@ -216,12 +216,12 @@ export class Attacker {
 
   #forge(datagram: Uint8Array, attack: typeof ATTACKS[number]): Uint8Array {
     const { random } = this.#options;
-    if (attack === "change") {
+    if (attack === "modify") {
       const at = random.below(datagram.length);
       return datagram.with(at, datagram[at]! ^ (1 << random.below(8)));
     }
-    if (attack === "cut") return datagram.subarray(0, random.below(datagram.length));
-    if (attack !== "invent") return datagram;
+    if (attack === "truncate") return datagram.subarray(0, random.below(datagram.length));
+    if (attack !== "forge") return datagram;
     const forgery = this.#drawBytes(SEALED_OVERHEAD_BYTES + random.below(100));
     // Copy the plaintext header, so that the forgery looks valid.
     forgery.set(datagram.subarray(0, random.below(SEALED_OVERHEAD_BYTES)));

@@ -29,9 +29,15 @@ Deno.test("each kind of fault is on in some runs and off in others", () => {
 });
 
 Deno.test("each membership fault is on in some runs", () => {
-  const knobs = ["firewalls", "oneWayFaults", "moveRate", "interruptRate", "staleRate"] as const;
-  for (const knob of knobs) {
-    const share = RUNS.filter((run) => run[knob]! > 0).length / RUNS.length;
+  const valuesByKnob = {
+    "--firewalls": RUNS.map((run) => run.firewalls),
+    "--one-way-faults": RUNS.map((run) => run.oneWayFaults),
+    "--moves": RUNS.map((run) => run.moveRate),
+    "--interrupt-ballots": RUNS.map((run) => run.interruptRate),
+    "--stale-ballots": RUNS.map((run) => run.staleRate),
+  };
+  for (const [knob, values] of Object.entries(valuesByKnob)) {
+    const share = values.filter((value) => value! > 0).length / RUNS.length;
     assert.ok(share > 0.03 && share < 0.5, `${knob}: ${share}`);
   }
   assert.equal(new Set(RUNS.map(({ hosts }) => hosts)).size, 3);
