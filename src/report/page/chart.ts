@@ -152,7 +152,7 @@ export function dataTable(
   return h(
     "table",
     { class: "data" },
-    h("caption", { class: "unseen" }, caption),
+    h("caption", { class: "visually-hidden" }, caption),
     h(
       "thead",
       {},

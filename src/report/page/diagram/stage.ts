@@ -8,7 +8,6 @@ import { context2d, h } from "../elements.ts";
 import { type Frame, isEventShown } from "./frame.ts";
 import { listenToGestures } from "./gestures.ts";
 import { eventsAt } from "./hit_test.ts";
-import { showLaneNames } from "./lane_names.ts";
 import { type PaintedLines, visibleLines } from "./message_lines.ts";
 import { paintAxis, paintLanes } from "./paint_axis.ts";
 import { paintCurrentStep } from "./paint_current_step.ts";
@@ -19,6 +18,55 @@ import { paintLabels, placeLabels } from "./paint_labels.ts";
 import { paintMarks, type VisibleEvents, visibleEvents } from "./paint_marks.ts";
 import { paintMessages } from "./paint_messages.ts";
 import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
+
+/** Lanes closer together than this, in pixels, have no second line of text. */
+const TWO_LINES_PX = 34;
+
+/** The number at the end of a name, which is kept even if the name is truncated. */
+const NUMBER = / \(\d+\)$/;
+
+/** Fills a list with the names of the visible lanes. */
+function showLaneNames(list: HTMLElement, scene: Scene, layout: LaneLayout): void {
+  list.replaceChildren(...layout.shown.map((process) => laneNameElement(scene, layout, process)));
+  list.classList.toggle("two-lines", layout.gap >= TWO_LINES_PX);
+  list.style.height = `${layout.height}px`;
+}
+
+function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number): HTMLElement {
+  const { region, hasLog, hasHoles, isComplete } = scene.report.processes[process]!;
+  const name = scene.names[process]!;
+  const faults = scene.report.trace?.faults ?? [];
+  const hasCrashed = faults.some((fault) => fault.kind === "crash" && fault.process === process);
+  const end = hasCrashed ? "crashed" : scene.group?.exitReason(process) ?? null;
+  const number = NUMBER.exec(name)?.[0].trim();
+  const remark = !hasLog
+    ? "no log"
+    : hasHoles
+    ? "log damaged"
+    : end !== null
+    ? end
+    : !isComplete
+    ? "incomplete"
+    : region;
+  const item = h(
+    "li",
+    {
+      title: [name, `process ${process}`, region, remark === region ? null : remark]
+        .filter(Boolean).join(", "),
+    },
+    h("span", { class: "diagram-chip" }),
+    h(
+      "span",
+      { class: "diagram-label" },
+      h("span", { class: "diagram-name" }, name.replace(NUMBER, "")),
+      number === undefined ? null : h("span", {}, number),
+    ),
+    remark !== null && gap >= TWO_LINES_PX ? h("small", {}, remark) : null,
+  );
+  item.style.top = `${yOf[process]}px`;
+  item.style.setProperty("--chip", `var(--s${process % 8})`);
+  return item;
+}
 
 /** How far the content of a lane extends below its name, in pixels. */
 const LANE_PX = 30;

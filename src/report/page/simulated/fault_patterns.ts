@@ -7,7 +7,7 @@ import { svgElement } from "../elements.ts";
 
 /** Creates an invisible element that defines the patterns for the whole page. */
 export function faultPatterns(): Element {
-  const svg = svgElement("svg", { width: 0, height: 0, class: "unseen", "aria-hidden": true });
+  const svg = svgElement("svg", { width: 0, height: 0, class: "visually-hidden", "aria-hidden": true });
   const lines = { d: "M-1 7L7 -1M-1 1L1 -1M5 7L7 5", stroke: "var(--bad)", "stroke-width": 1 };
   svg.append(
     pattern("stopped", "var(--bad)", svgElement("path", { ...lines, opacity: 0.65 })),

@@ -47,7 +47,7 @@ function propertyTable(
   return h(
     "table",
     { class: "data properties" },
-    h("caption", { class: "unseen" }, "The properties and their verdicts"),
+    h("caption", { class: "visually-hidden" }, "The properties and their verdicts"),
     h(
       "thead",
       {},

@@ -14,7 +14,6 @@ import { h } from "../elements.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { faultPatterns } from "./fault_patterns.ts";
 import { lanePlot, marginFor, pixelMs } from "./lane_plot.ts";
-import { listenToKeys, listenToPointer, type WindowActions, windowBar } from "./window_controls.ts";
 
 export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   /** Returns what to draw, which may depend on a selection. */
@@ -145,4 +144,84 @@ export function faultTable(
 function describeWindow(window: TimeSpan, bounds: WindowBounds): string {
   if (bounds.isWhole(window)) return `the whole run, ${formatAt(bounds.durationMs)}`;
   return `${formatAt(window.from)} to ${formatAt(window.to)} of ${formatAt(bounds.durationMs)}`;
+}
+
+interface WindowActions {
+  readonly earlier: () => void;
+  readonly later: () => void;
+  readonly zoomIn: () => void;
+  readonly zoomOut: () => void;
+  readonly all: () => void;
+}
+
+/** Creates the bar with the buttons and a label for the current window. */
+function windowBar(actions: WindowActions, label: HTMLElement): HTMLElement {
+  return h(
+    "div",
+    { class: "window", role: "group", "aria-label": "Time window" },
+    ...buttons(actions),
+    label,
+    h("span", { class: "hint muted" }, "(drag to move, or use the arrow keys, + and −)"),
+  );
+}
+
+function buttons(actions: WindowActions): HTMLElement[] {
+  const button = (text: string, name: string, onclick: () => void) =>
+    h("button", { type: "button", "aria-label": name, title: name, onclick }, text);
+  return [
+    button("←", "Earlier", actions.earlier),
+    button("→", "Later", actions.later),
+    button("+", "Zoom in", actions.zoomIn),
+    button("−", "Zoom out", actions.zoomOut),
+    button("All", "Show the whole run", actions.all),
+  ];
+}
+
+/** Makes the plot focusable, and handles its keys. */
+function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
+  const keys: Readonly<Record<string, () => void>> = {
+    ArrowLeft: actions.earlier,
+    ArrowRight: actions.later,
+    "+": actions.zoomIn,
+    "=": actions.zoomIn,
+    "-": actions.zoomOut,
+    "0": actions.all,
+  };
+  plot.tabIndex = 0;
+  plot.addEventListener("keydown", (event) => {
+    const move = event.ctrlKey || event.metaKey || event.altKey ? undefined : keys[event.key];
+    if (move === undefined) return;
+    event.preventDefault();
+    move();
+  });
+}
+
+/** Pointer gestures; positions are in pixels from the plot's left edge. */
+interface PointerActions {
+  readonly drag: (px: number) => void;
+  readonly wheel: (px: number, factor: number) => void;
+}
+
+/** Dragging moves the window. The wheel zooms only with Ctrl, so that it can scroll the page. */
+function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerActions): void {
+  let last: number | null = null;
+  // Use the capture phase, because Plot's own listeners stop the event.
+  plot.addEventListener("pointerdown", (event) => {
+    if (event.button === 0 && event.pointerType === "mouse") last = event.clientX;
+  }, { capture: true });
+  plot.addEventListener("pointermove", (event) => {
+    if (last === null || Math.abs(event.clientX - last) < 4) return;
+    plot.setPointerCapture(event.pointerId);
+    const from = last;
+    last = event.clientX;
+    drag(event.clientX - from);
+  });
+  for (const end of ["pointerup", "pointercancel"] as const) {
+    plot.addEventListener(end, () => last = null);
+  }
+  plot.addEventListener("wheel", (event) => {
+    if (!event.ctrlKey) return;
+    event.preventDefault();
+    wheel(event.clientX - plot.getBoundingClientRect().left, Math.exp(event.deltaY / 300));
+  }, { passive: false });
 }

@@ -35,7 +35,7 @@ export class Stepper<S extends Step> {
   readonly #slider = h("input", { type: "range", min: 0, "aria-label": "Current step" });
   readonly #count = h("span", { class: "muted" });
   readonly #list = h("ol");
-  readonly #announcement = h("p", { class: "unseen", role: "status" });
+  readonly #announcement = h("p", { class: "visually-hidden", role: "status" });
   readonly #play = h("button", { type: "button" }, "Play");
   readonly #violation = h("button", { type: "button", title: "Go to the next violation" });
   readonly #process: Dropdown | null;

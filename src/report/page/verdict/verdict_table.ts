@@ -49,7 +49,7 @@ export function verdictTable(orders: readonly OrderReport[]): HTMLElement {
   const table = h(
     "table",
     { class: "verdicts" },
-    h("caption", { class: "unseen" }, "Comparison of the runs"),
+    h("caption", { class: "visually-hidden" }, "Comparison of the runs"),
     h("thead", {}, row("td", "", names.map((name) => h("th", { scope: "col" }, name)))),
     h("tbody", {}, ...countRows(runs)),
     h("tbody", {}, ...propertyRows(orders)),
