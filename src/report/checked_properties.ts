@@ -3,12 +3,14 @@
 import type { NetworkTrace } from "../history/network_trace.ts";
 import type { ReportedSighting, ReportedVerdict } from "./report_data.ts";
 
-/** Whether a property is promised, and whether the run is checked against it. */
+/** Whether the protocol promises a property, and whether the run is required to have it. */
 type PropertyStatus = Pick<ReportedVerdict, "isPromised" | "isDemanded">;
 
-/** Whether the run fails if the property is violated. */
-export function isDemanded({ isPromised, isDemanded = isPromised }: PropertyStatus): boolean {
-  return isDemanded;
+/** Whether the property is required, so that a violation fails the run. */
+export function isDemanded(
+  { isPromised, isDemanded: isRequired = isPromised }: PropertyStatus,
+): boolean {
+  return isRequired;
 }
 
 /** Returns "promised" or "not promised" or, with `--check`, whether the property was checked. */
@@ -19,8 +21,8 @@ export function describePropertyStatus(status: PropertyStatus): string {
 }
 
 /**
- * Whether the membership changed or a process crashed. The page then opens at that change, unless a
- * promised property was violated.
+ * Whether the membership changed or a process crashed. If so, the page opens at that change, unless
+ * a required property was violated.
  */
 export function hasMembershipChange(
   { trace, views }: { readonly trace: NetworkTrace | null; readonly views?: unknown },
@@ -42,10 +44,7 @@ export interface FirstViolation {
   readonly sighting: ReportedSighting;
 }
 
-/**
- * Returns the first delivery that violates a checked property, or else any other property. Returns
- * null if nothing is violated.
- */
+/** Returns the first violating delivery, preferring required properties; null if there is none. */
 export function firstViolation(verdicts: readonly ReportedVerdict[]): FirstViolation | null {
   const violated = verdicts.filter(({ sightings }) => sightings.length > 0);
   const first = violated.find(isDemanded) ?? violated[0];
@@ -53,6 +52,9 @@ export function firstViolation(verdicts: readonly ReportedVerdict[]): FirstViola
 }
 
 /** Returns the start of an excerpt of at most `max` items that contains the item at `position`. */
-export function excerptStart(position: number, total: number, max: number): number {
-  return Math.max(0, Math.min(position - Math.floor(max * FRACTION_BEFORE), total - max));
+export function excerptStart(position: number, total: number, maxLength: number): number {
+  return Math.max(
+    0,
+    Math.min(position - Math.floor(maxLength * FRACTION_BEFORE), total - maxLength),
+  );
 }

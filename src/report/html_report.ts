@@ -7,7 +7,7 @@ import type { ReportData } from "./report_data.ts";
 import { formatRuns, type TableStyles } from "./run_table.ts";
 import { describeViolations } from "./simulated_run.ts";
 
-const PLAIN: TableStyles = {
+const NO_STYLES: TableStyles = {
   bold: (text) => text,
   dim: (text) => text,
   red: (text) => text,
@@ -16,37 +16,39 @@ const PLAIN: TableStyles = {
 
 /** Renders a report as a self-contained HTML file that makes no network requests. */
 export function htmlReport(data: ReportData): string {
-  return htmlDocument({
+  return renderDocument({
     title: `${data.title} - mpcomm`,
     data: { report: JSON.stringify(data) },
-    noscript: noscriptText(data),
+    noscript: renderNoscript(data),
     mayConnect: false,
   });
 }
 
 /** Renders the text that is shown when JavaScript is disabled. */
-function noscriptText(
+function renderNoscript(
   { title, summary, orders, ring, gossip, persistent }: ReportData,
 ): string {
-  const worlds = [ring, gossip?.swarm ?? null, persistent].filter((world) => world !== null);
-  const violations = worlds.flatMap(({ run }) => describeViolations(run));
+  const simulations = [ring, gossip?.swarm ?? null, persistent].filter((simulation) =>
+    simulation !== null
+  );
+  const violations = simulations.flatMap(({ run }) => describeViolations(run));
   const texts = [
     title,
     ...summary,
     ...violations,
-    "The diagrams need JavaScript, which is turned off.",
+    "The diagrams need JavaScript, which is disabled.",
   ];
-  const table = orders.length === 0 ? "" : formatRuns(orders.map(({ event }) => event), PLAIN);
+  const table = orders.length === 0 ? "" : formatRuns(orders.map(({ event }) => event), NO_STYLES);
   const paragraphs = texts.map((text) => `<p>${escapeHtml(text)}</p>`).join("");
   return table === "" ? paragraphs : `${paragraphs}<pre>${escapeHtml(table)}</pre>`;
 }
 
 /** Renders the live page, which connects only to the server that served it. */
 export function htmlLive(): string {
-  return htmlDocument({
+  return renderDocument({
     title: "mpcomm live",
     data: { live: "{}" },
-    noscript: "<p>The live view needs JavaScript, which is turned off.</p>",
+    noscript: "<p>The live view needs JavaScript, which is disabled.</p>",
     mayConnect: true,
   });
 }
@@ -65,7 +67,7 @@ interface DocumentOptions {
  * Renders the document. The data is escaped so that it can't close an element, and the content
  * security policy's hash allows only the page's own script to run.
  */
-function htmlDocument({ title, data, noscript, mayConnect }: DocumentOptions): string {
+function renderDocument({ title, data, noscript, mayConnect }: DocumentOptions): string {
   // `HTML_PREFIX` forbids loading anything. These are the exceptions.
   const policy = [
     `script-src 'sha256-${createHash("sha256").update(PAGE_SCRIPT).digest("base64")}'`,
@@ -97,7 +99,7 @@ function htmlDocument({ title, data, noscript, mayConnect }: DocumentOptions): s
 }
 
 function escapeHtml(text: string): string {
-  return text.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 /** Escapes JSON so that it can't contain HTML tags. */

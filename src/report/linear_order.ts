@@ -15,7 +15,6 @@ import type { EventColumns } from "./event_columns.ts";
 import { JournalMerge } from "./journal_merge.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";
 
-/** The events of a run, in order. */
 export class LinearOrder {
   readonly #run: Run;
   /** The process of each event. The Nth occurrence of a process is the Nth event of its journal. */
@@ -29,7 +28,7 @@ export class LinearOrder {
   constructor(run: Run, sharesClock: boolean) {
     this.#run = run;
     this.#processes = new JournalMerge(run, sharesClock).merge();
-    this.startAt = findStart(run);
+    this.startAt = findStartTime(run);
   }
 
   get length(): number {
@@ -89,7 +88,7 @@ export class LinearOrder {
   }
 }
 
-function findStart({ journals }: Run): number | null {
+function findStartTime({ journals }: Run): number | null {
   let start = Infinity;
   for (const journal of journals.values()) {
     for (const at of journal.columns().at) {

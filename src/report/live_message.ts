@@ -16,7 +16,7 @@ export interface LiveStart {
   readonly wanted: number | null;
   /** How many messages each sender multicasts. */
   readonly messagesPerPeer: number;
-  /** How many processes multicast, counted from the first; null for all. */
+  /** Only the first `senders` processes multicast; null if all do. */
   readonly senders: number | null;
 }
 

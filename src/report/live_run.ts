@@ -19,9 +19,9 @@ import { REPORTED_PROPERTIES, type ReportedProperty } from "./run_event.ts";
  * Processes report their events with a delay of up to this many milliseconds. Newer events are
  * held back, so that events on the screen don't move when the reports of other processes arrive.
  */
-const SETTLED_MS = 250;
+const MAX_REPORT_DELAY_MS = 250;
 
-/** The known event counts of one process. */
+/** The event counts of one process. */
 export interface LiveCounts {
   readonly multicast: number;
   /** Null if unknown: without logs, and once the process has reached its limit of events. */
@@ -38,20 +38,20 @@ export interface LiveSnapshot {
 export class LiveRun {
   readonly order: LiveOrder;
   /** By process and kind: how many events were reported. */
-  readonly #reported: Uint32Array[];
+  readonly #eventCounts: Uint32Array[];
   #progress: Omit<LiveProgress, "type"> = { multicast: [], delivered: [] };
   readonly #journals: Journal[];
   readonly #names: string[];
   readonly #previousIncarnations = new Map<number, number>();
   readonly #regions: (string | null)[];
-  readonly #clocks = new Set<number>();
+  readonly #clockCount = new Set<number>();
   #newestAt = -Infinity;
   #length = 0;
 
   constructor(order: LiveOrder) {
     this.order = order;
     this.#journals = order.processes.map((_, process) => new Journal(process));
-    this.#reported = order.processes.map(() => new Uint32Array(3));
+    this.#eventCounts = order.processes.map(() => new Uint32Array(3));
     this.#regions = order.processes.map(({ region }) => region);
     this.#names = order.processes.map(({ name }) => name);
   }
@@ -69,7 +69,7 @@ export class LiveRun {
 
   /** The number of distinct clocks among the processes. */
   get clocks(): number {
-    return this.#clocks.size;
+    return this.#clockCount.size;
   }
 
   /** The number of events so far. */
@@ -85,14 +85,14 @@ export class LiveRun {
   /** Records that a process joined, and its region. */
   join({ process, region, clock }: Omit<LiveJoined, "type">): void {
     this.#regions[process] = region ?? this.#regions[process] ?? null;
-    this.#clocks.add(clock);
+    this.#clockCount.add(clock);
   }
 
   /** Adds a restarted process. */
   addRestarted({ process, formerly, name, region }: Omit<LiveRestarted, "type">): void {
     if (process !== this.#journals.length) return;
     this.#journals.push(new Journal(process));
-    this.#reported.push(new Uint32Array(3));
+    this.#eventCounts.push(new Uint32Array(3));
     this.#regions.push(region);
     this.#names.push(name);
     this.#previousIncarnations.set(process, formerly);
@@ -113,32 +113,32 @@ export class LiveRun {
   /** The counts, indexed by process number. */
   get counts(): readonly LiveCounts[] {
     const { multicast, delivered } = this.#progress;
-    return this.#reported.map((reported, process) => ({
-      multicast: Math.max(reported[MULTICAST]!, multicast[process] ?? 0),
-      received: this.#journals[process]!.length < this.maxEventsEach ? reported[RECEIVE]! : null,
-      delivered: Math.max(reported[DELIVER]!, delivered[process] ?? 0),
+    return this.#eventCounts.map((eventCounts, process) => ({
+      multicast: Math.max(eventCounts[MULTICAST]!, multicast[process] ?? 0),
+      received: this.#journals[process]!.length < this.maxEventsEach ? eventCounts[RECEIVE]! : null,
+      delivered: Math.max(eventCounts[DELIVER]!, delivered[process] ?? 0),
     }));
   }
 
   add({ process, kind, sender, seq, time, at }: LiveEvents): void {
     const journal = this.#journals[process];
-    const reported = this.#reported[process];
-    if (journal === undefined || reported === undefined) return;
+    const eventCounts = this.#eventCounts[process];
+    if (journal === undefined || eventCounts === undefined) return;
     for (let i = 0; i < kind.length; i++) {
       const ms = at[i] ?? NaN;
       journal.append(kind[i]!, sender[i]!, seq[i]!, time[i] ?? NaN, ms, -1);
       if (ms > this.#newestAt) this.#newestAt = ms;
-      reported[kind[i]!]!++;
+      eventCounts[kind[i]!]!++;
     }
     this.#length += kind.length;
   }
 
   /**
-   * Returns the events so far. The newest ones are omitted unless `isSettled` says that no older
-   * ones can still arrive.
+   * Returns the events so far. The newest ones are omitted unless `isFinal` is true, which means
+   * that no older events can still arrive.
    */
-  snapshot(isSettled: boolean): LiveSnapshot {
-    const until = isSettled ? Infinity : this.#newestAt - SETTLED_MS;
+  snapshot(isFinal: boolean): LiveSnapshot {
+    const until = isFinal ? Infinity : this.#newestAt - MAX_REPORT_DELAY_MS;
     const journals = this.#journals.map((journal) => truncateAt(journal, until));
     const run = {
       processes: journals.length,
@@ -147,13 +147,13 @@ export class LiveRun {
     };
     const order = new LinearOrder(run, true);
     const events = order.columns();
-    return { report: this.#report(events.kind.length, reportedViews(run, order)), events };
+    return { report: this.#buildReport(events.kind.length, reportedViews(run, order)), events };
   }
 
   /** Builds a report that has no verdicts yet. */
-  #report(count: number, views: readonly ReportedView[] | null): OrderReport {
+  #buildReport(count: number, views: readonly ReportedView[] | null): OrderReport {
     const { order } = this.order;
-    const unknown = Object.fromEntries(
+    const inconclusiveProperties = Object.fromEntries(
       REPORTED_PROPERTIES.map((property) => [property, "inconclusive"]),
     ) as Record<ReportedProperty, "inconclusive">;
     return {
@@ -167,7 +167,7 @@ export class LiveRun {
         roundsOutOfOrder: null,
         lost: null,
         duplicated: null,
-        properties: unknown,
+        properties: inconclusiveProperties,
         promised: [],
         witness: null,
         latencyMs: null,
@@ -180,7 +180,7 @@ export class LiveRun {
       processes: this.#names.map((name, p): ReportedProcess => ({
         name,
         region: this.#regions[p] ?? null,
-        // Beyond the limit, missing events prove nothing.
+        // A process stops reporting at the limit, so its later events are unknown.
         isComplete: this.#journals[p]!.length < this.maxEventsEach,
         hasLog: true,
         ...(this.#previousIncarnations.has(p)

@@ -5,7 +5,7 @@
  * but the last. Delta-encoded columns compress to almost nothing this way.
  */
 
-const TWO_7 = 2 ** 7;
+const VARINT_BASE = 2 ** 7;
 const CHUNK_BYTES = 32_768;
 
 /** Writes numbers into a growing buffer. */
@@ -15,11 +15,11 @@ export class ByteWriter {
 
   /** Writes a non-negative safe integer. */
   unsigned(value: number): void {
-    this.#ensure(8);
+    this.#ensureCapacity(8);
     let rest = value;
-    while (rest >= TWO_7) {
-      this.#bytes[this.#length++] = (rest % TWO_7) | TWO_7;
-      rest = Math.floor(rest / TWO_7);
+    while (rest >= VARINT_BASE) {
+      this.#bytes[this.#length++] = (rest % VARINT_BASE) | VARINT_BASE;
+      rest = Math.floor(rest / VARINT_BASE);
     }
     this.#bytes[this.#length++] = rest;
   }
@@ -31,7 +31,7 @@ export class ByteWriter {
 
   /** Writes any number, in 8 bytes. */
   float(value: number): void {
-    this.#ensure(8);
+    this.#ensureCapacity(8);
     new DataView(this.#bytes.buffer).setFloat64(this.#length, value, true);
     this.#length += 8;
   }
@@ -41,7 +41,7 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  #ensure(size: number): void {
+  #ensureCapacity(size: number): void {
     if (this.#length + size <= this.#bytes.length) return;
     const larger = new Uint8Array(2 * this.#bytes.length);
     larger.set(this.#bytes);
@@ -55,7 +55,7 @@ export class ByteWriter {
  */
 export class ByteReader {
   readonly #bytes: Uint8Array<ArrayBuffer>;
-  #next = 0;
+  #offset = 0;
 
   constructor(bytes: Uint8Array<ArrayBuffer>) {
     this.#bytes = bytes;
@@ -64,11 +64,11 @@ export class ByteReader {
   /** Reads a non-negative integer. */
   unsigned(): number {
     let value = 0;
-    for (let unit = 1;; unit *= TWO_7) {
-      const byte = this.#bytes[this.#next++];
-      if (byte === undefined) throw new RangeError("The packed data ends too early");
-      if (byte < TWO_7) return value + byte * unit;
-      value += (byte - TWO_7) * unit;
+    for (let unit = 1;; unit *= VARINT_BASE) {
+      const byte = this.#bytes[this.#offset++];
+      if (byte === undefined) throw new RangeError("Unexpected end of packed data");
+      if (byte < VARINT_BASE) return value + byte * unit;
+      value += (byte - VARINT_BASE) * unit;
     }
   }
 
@@ -81,8 +81,8 @@ export class ByteReader {
   /** Reads an 8-byte float. */
   float(): number {
     const { buffer, byteOffset, byteLength } = this.#bytes;
-    const value = new DataView(buffer, byteOffset, byteLength).getFloat64(this.#next, true);
-    this.#next += 8;
+    const value = new DataView(buffer, byteOffset, byteLength).getFloat64(this.#offset, true);
+    this.#offset += 8;
     return value;
   }
 }
@@ -99,7 +99,7 @@ export async function compressToBase64(bytes: Uint8Array<ArrayBuffer>): Promise<
 
 /** Reverses {@linkcode compressToBase64}. */
 export async function decompressBase64(base64: string): Promise<Uint8Array<ArrayBuffer>> {
-  const packed = Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+  const packed = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   return await pipeBytes(packed, new DecompressionStream("deflate-raw"));
 }
 

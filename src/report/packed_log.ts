@@ -11,12 +11,15 @@ import { ByteReader, ByteWriter, compressToBase64, decompressBase64 } from "./pa
 import type { PackedLog, PackedMatrix } from "./report_data.ts";
 
 const MICROS_PER_MS = 1000;
-/** Escape codes: the number is unknown, or follows as a float. Deltas are offset by `CODES`. */
+/**
+ * Escape codes: the number is unknown, or follows as a float. Deltas are offset by the number of
+ * escape codes.
+ */
 const UNKNOWN = 0;
 const RAW_FLOAT = 1;
-const CODES = 2;
+const ESCAPE_CODE_COUNT = 2;
 /** A number with a larger delta is written as a float. */
-const DELTA_MAX = 2 ** 50;
+const MAX_DELTA = 2 ** 50;
 
 /**
  * Packs events; reading them also needs the counts in {@linkcode PackedLog}. Times are rounded to
@@ -133,12 +136,12 @@ function writeNumber(writer: ByteWriter, value: number, last: number): number {
     return last;
   }
   const delta = value - last;
-  if (!Number.isSafeInteger(value) || Math.abs(delta) > DELTA_MAX) {
+  if (!Number.isSafeInteger(value) || Math.abs(delta) > MAX_DELTA) {
     writer.unsigned(RAW_FLOAT);
     writer.float(value);
     return last;
   }
-  writer.unsigned(CODES + (delta < 0 ? -2 * delta - 1 : 2 * delta));
+  writer.unsigned(ESCAPE_CODE_COUNT + (delta < 0 ? -2 * delta - 1 : 2 * delta));
   return value;
 }
 
@@ -155,7 +158,7 @@ class NumberReader {
     const code = this.#reader.unsigned();
     if (code === UNKNOWN) return NaN;
     if (code === RAW_FLOAT) return this.#reader.float();
-    const zigzag = code - CODES;
+    const zigzag = code - ESCAPE_CODE_COUNT;
     return this.#last += zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
   }
 }

@@ -45,29 +45,35 @@ export function describeBottleneck(run: RunEvent): string[] {
 }
 
 function describeSlowest({ paths = [], peers }: RunEvent, slowest: number): string {
-  const isFull = paths.some(({ to, limitedBy }) => to === slowest && limitedBy === "receiver");
-  const others = peers === 2 ? "the other one" : "the others";
-  return `process ${slowest} was the slowest, and ${others} waited for it: ` +
-    (isFull ? "it couldn't keep up" : "the network to it was saturated");
+  const isReceiverLimited = paths.some(({ to, limitedBy }) =>
+    to === slowest && limitedBy === "receiver"
+  );
+  const othersText = peers === 2 ? "the other one" : "the others";
+  return `process ${slowest} was the slowest, and ${othersText} waited for it: ` +
+    (isReceiverLimited ? "it couldn't keep up" : "the network to it was saturated");
 }
 
 function describeLimits({ paths = [], busyRates = [] }: RunEvent): string {
   const count = (limit: PathLimit) => paths.filter(({ limitedBy }) => limitedBy === limit).length;
-  const path = count("path");
-  const receiver = count("receiver");
-  const on = (part: number) =>
-    part === paths.length ? "all paths" : `${part} of ${paths.length} paths`;
+  const networkLimited = count("path");
+  const receiverLimited = count("receiver");
+  const describePaths = (pathCount: number) =>
+    pathCount === paths.length ? "all paths" : `${pathCount} of ${paths.length} paths`;
   const limits = [
-    ...(path > 0 ? [`the network was saturated on ${on(path)}`] : []),
-    ...(receiver > 0 ? [`the receiver couldn't keep up on ${on(receiver)}`] : []),
+    ...(networkLimited > 0
+      ? [`the network was saturated on ${describePaths(networkLimited)}`]
+      : []),
+    ...(receiverLimited > 0
+      ? [`the receiver couldn't keep up on ${describePaths(receiverLimited)}`]
+      : []),
   ];
   if (limits.length > 0) return limits.join(", and ");
   if (count("start") > 0) return "the run ended before the network's capacity was known";
-  const known = busyRates.filter((rate) => rate !== null);
-  const busy = sum(known) / Math.max(1, known.length);
-  return busy >= BUSY_RATE
+  const knownRates = busyRates.filter((rate) => rate !== null);
+  const meanBusyRate = sum(knownRates) / Math.max(1, knownRates.length);
+  return meanBusyRate >= BUSY_RATE
     ? `the processors were the limit: the processes were busy for ${
-      formatPercent(busy)
+      formatPercent(meanBusyRate)
     } of the time`
     : "the senders were the limit, and not their paths";
 }

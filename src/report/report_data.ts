@@ -66,7 +66,7 @@ export interface ReportedVerdict {
   readonly outcome: ReportedOutcome;
   readonly isPromised: boolean;
   /**
-   * Whether the run was checked against the property; only present if that differs from
+   * Whether the run is required to have the property; only present if that differs from
    * `isPromised`.
    */
   readonly isDemanded?: boolean;
@@ -133,8 +133,8 @@ export interface ViewStart {
   readonly delivered: number;
   readonly restored: number;
   /**
-   * How many messages had arrived before the installation but were delivered only after `since`,
-   * and the longest such wait, measured from the arrival or from the previous view.
+   * How many messages had arrived before the installation but were delivered only after the stall
+   * started, and the longest such wait, measured from the arrival or from the previous view.
    */
   readonly waiting: number;
   readonly longestMs: number;
@@ -179,8 +179,8 @@ export interface LatencyReport {
   /** The same for the sender's own delivery. */
   readonly own: readonly number[] | null;
   /**
-   * The number of messages behind `last` (those that all processes delivered) and `own` (those
-   * that their senders delivered). Other messages have no latency.
+   * The number of messages that all processes delivered, and that their senders delivered. Other
+   * messages have no latency.
    */
   readonly lastCount: number;
   readonly ownCount: number;

@@ -14,25 +14,27 @@ export function reportedViews({ journals }: Run, order: LinearOrder): ReportedVi
   const versions = [...Map.groupBy(records, viewKey).values()]
     .sort(([a], [b]) => a!.number - b!.number);
   if (versions.length < 2) return null;
-  const starts = [...journals.values()].sort((a, b) => a.process - b.process)
-    .flatMap((journal) => viewStarts(journal, order));
-  const startsByView = Map.groupBy(starts, ({ record }) => viewKey(record));
-  let previous = new Set(versions[0]![0]!.members);
-  const first = versions[0]![0]!.number;
+  const installations = [...journals.values()].sort((a, b) => a.process - b.process)
+    .flatMap((journal) => listInstallations(journal, order));
+  const installationsByView = Map.groupBy(installations, ({ record }) => viewKey(record));
+  let previousMembers = new Set(versions[0]![0]!.members);
+  const firstNumber = versions[0]![0]!.number;
   return versions.map((version) => {
     const { number } = version[0]!;
     const members = sortProcesses(version[0]!.members);
     const left = mergeDepartures(version);
     const departed = new Set(left.map(({ process }) => process));
-    const joined = members.filter((process) => !previous.has(process) || departed.has(process));
-    previous = new Set(members);
+    const joined = members.filter((process) =>
+      !previousMembers.has(process) || departed.has(process)
+    );
+    previousMembers = new Set(members);
     return {
       number,
       members,
       joined,
       left,
-      starts: startsByView.get(viewKey(version[0]!))!.map(({ start, hasPrevious }) => {
-        const isJoiner = joined.includes(start.process) || (!hasPrevious && number > first);
+      starts: installationsByView.get(viewKey(version[0]!))!.map(({ start, hasPrevious }) => {
+        const isJoiner = joined.includes(start.process) || (!hasPrevious && number > firstNumber);
         return { ...start, isJoiner, since: isJoiner ? start.at : start.since };
       }),
     };
@@ -60,7 +62,7 @@ function mergeDepartures(version: readonly ViewRecord[]): ViewRecord["left"] {
 }
 
 /** The installation of a view at a process. */
-interface ProcessStart {
+interface RecordedInstallation {
   readonly record: ViewRecord;
   readonly start: Omit<ViewStart, "isJoiner">;
   /** Whether the process had also installed the preceding view. */
@@ -68,19 +70,19 @@ interface ProcessStart {
 }
 
 /** Returns the view installations of one process. */
-function viewStarts(
+function listInstallations(
   journal: Journal,
   order: LinearOrder,
-): ProcessStart[] {
+): RecordedInstallation[] {
   const { process, views } = journal;
   const startAt = order.startAt ?? 0;
   const waits = measureViewWaits(journal);
   const { kind } = journal.columns();
-  let counted = 0;
+  let eventIndex = 0;
   let delivered = 0;
   return views.map((record, i) => {
-    for (; counted < Math.min(record.after, kind.length); counted++) {
-      if (kind[counted] === DELIVER) delivered++;
+    for (; eventIndex < Math.min(record.after, kind.length); eventIndex++) {
+      if (kind[eventIndex] === DELIVER) delivered++;
     }
     const position = order.positionOf(process, record.after);
     return {

@@ -5,12 +5,12 @@
 
 import type { Journal, JournalColumns } from "../history/journal.ts";
 
-/** Returns the columns of a journal, with those times filled in. */
+/** Returns the columns of a journal, with times for its state-transferred deliveries. */
 export function columnsWithTimes(journal: Journal): JournalColumns {
   const columns = journal.columns();
-  const restoring = journal.views.filter(({ restored }) => restored > 0);
-  if (restoring.length === 0) return columns;
+  const viewsWithTransfer = journal.views.filter(({ restored }) => restored > 0);
+  if (viewsWithTransfer.length === 0) return columns;
   const at = columns.at.slice();
-  for (const view of restoring) at.fill(view.at, view.after - view.restored, view.after);
+  for (const view of viewsWithTransfer) at.fill(view.at, view.after - view.restored, view.after);
   return { ...columns, at };
 }

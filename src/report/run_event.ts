@@ -1,4 +1,7 @@
-/** The JSON object with which `compare` and `lab` report a run. Scripts rely on it. */
+/**
+ * The `run` JSON event, with which `compare` and `lab` summarize a run. Scripts rely on its field
+ * names.
+ */
 
 import type { RunPath } from "../base/path_state.ts";
 import type { LatencyOf } from "../history/run.ts";
@@ -36,7 +39,7 @@ export interface ReportedWitness {
   readonly messages: readonly string[];
 }
 
-/** One run of one order. */
+/** The summary of one run of one order. */
 export interface RunEvent {
   readonly event: "run";
   readonly order: string;
@@ -72,7 +75,7 @@ export interface RunEvent {
    */
   readonly promised: readonly ReportedProperty[];
   /**
-   * The properties that a simulated run was checked against; only present if they differ from the
+   * The properties that a simulated run was required to have; only present if they differ from the
    * promised ones.
    */
   readonly demanded?: readonly PromisedProperty[];
@@ -80,9 +83,8 @@ export interface RunEvent {
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly max: number } | null;
   readonly latencyOf: LatencyOf;
   /**
-   * The number of messages behind `latencyMs`; only present if some messages have no latency,
-   * because they weren't delivered everywhere (or by their senders, if that is what `latencyOf`
-   * says).
+   * The number of messages that `latencyMs` covers. Only present if some messages have no latency,
+   * because the delivery that `latencyOf` measures never happened.
    */
   readonly latencyMessages?: number;
   /**

@@ -34,18 +34,21 @@ export function formatRuns(
   maxWidth = Infinity,
 ): string {
   const row = (name: string, cell: (run: RunEvent) => string) => [name, ...runs.map(cell)];
-  const haveViews = runs.some(({ views }) => views !== undefined);
+  const hasViews = runs.some(({ views }) => views !== undefined);
   const properties = PROMISED_PROPERTIES.filter((property) =>
     runs.some((run) => run.properties[property] !== undefined)
   );
   const rows = [
     row("rounds", (run) => formatInteger(run.rounds)),
-    row("rounds out of order", (run) => alarm(run.roundsOutOfOrder, styles, mayStillAgree(run))),
-    row("lost", (run) => alarm(permanentlyLost(run), styles, mayBePending(run))),
+    row(
+      "rounds out of order",
+      (run) => highlightCount(run.roundsOutOfOrder, styles, mayStillAgree(run)),
+    ),
+    row("lost", (run) => highlightCount(permanentlyLost(run), styles, mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
       ? [row("still undelivered", ({ undelivered = 0 }) => formatInteger(undelivered))]
       : []),
-    row("duplicated", (run) => alarm(run.duplicated, styles)),
+    row("duplicated", (run) => highlightCount(run.duplicated, styles)),
     ...properties.map((property) =>
       row(property, (run) => {
         const outcome = run.properties[property];
@@ -59,55 +62,57 @@ export function formatRuns(
         return styles.dim(text);
       })
     ),
-    row("latency p50", (run) => milliseconds(run.latencyMs?.p50)),
-    row("latency p99", (run) => milliseconds(run.latencyMs?.p99)),
+    row("latency p50", (run) => formatMs(run.latencyMs?.p50)),
+    row("latency p99", (run) => formatMs(run.latencyMs?.p99)),
   ];
   if (runs.some(({ latencyOf }) => latencyOf === "last-delivery")) {
-    rows.push(row("own delivery p50", (run) => preciseMilliseconds(run.ownLatencyMs?.p50)));
-    rows.push(row("own delivery p99", (run) => preciseMilliseconds(run.ownLatencyMs?.p99)));
+    rows.push(row("own delivery p50", (run) => formatPreciseMs(run.ownLatencyMs?.p50)));
+    rows.push(row("own delivery p99", (run) => formatPreciseMs(run.ownLatencyMs?.p99)));
   }
-  if (haveViews) {
+  if (hasViews) {
     const longest = (key: "longestStandstillMs" | "longestWaitMs") => (run: RunEvent) =>
-      milliseconds(run.views?.[key] ?? undefined);
+      formatMs(run.views?.[key] ?? undefined);
     rows.push(row("longest stall", longest("longestStandstillMs")));
     rows.push(row("longest wait for a view", longest("longestWaitMs")));
   }
   if (runs.some(({ datagrams }) => datagrams !== null)) {
-    rows.push(row("datagrams per message", (run) => perMessage(run.datagrams, run, 1)));
-    rows.push(row("bytes per message", (run) => perMessage(run.bytes, run, 0)));
+    rows.push(row("datagrams per message", (run) => formatPerMessage(run.datagrams, run, 1)));
+    rows.push(row("bytes per message", (run) => formatPerMessage(run.bytes, run, 0)));
   }
   if (runs.some(({ deliveredPerSecond }) => deliveredPerSecond !== undefined)) {
-    rows.push(row("delivered per second", (run) => perSecond(run.deliveredPerSecond)));
+    rows.push(row("delivered per second", (run) => formatPerSecond(run.deliveredPerSecond)));
   }
   const table = formatTable(["", ...runs.map(runTitle)], rows, {
     alignRight: runs.map((_, i) => i + 1),
     styleHeader: (text) => styles.bold(text),
     maxWidth,
   });
-  const unknown = runs.some(({ log }) => log === "none") ? "; - unknown without logs" : "";
-  const mark = runs.some(({ demanded }) => demanded !== undefined)
+  const unknownNote = runs.some(({ log }) => log === "none") ? "; - unknown without logs" : "";
+  const asteriskNote = runs.some(({ demanded }) => demanded !== undefined)
     ? "* checked"
     : "* promised by the order";
-  const legend = `${mark}; latency ${describeLatency(runs)}${describeUncounted(runs)}${unknown}`;
+  const legend = `${asteriskNote}; latency ${describeLatency(runs)}${
+    describeUncounted(runs)
+  }${unknownNote}`;
   const notes = [describeViews, describeBottleneck, describeOverflow, describeClockJump]
     .flatMap((describe) => runs.flatMap(describe));
   return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...notes].join("\n");
 }
 
 /** The maximum number of paths in the table: all those of four processes. */
-const PATHS_SHOWN = 12;
+const MAX_PATHS_SHOWN = 12;
 
 /**
  * Formats the paths if exactly one run's rate was measured. In a comparison of several, they would
  * be a distraction.
  */
 function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: number): string[] {
-  const [run, another] = runs.filter(({ paths, deliveredPerSecond }) =>
+  const [run, secondRun] = runs.filter(({ paths, deliveredPerSecond }) =>
     paths !== undefined && deliveredPerSecond !== undefined
   );
-  if (run === undefined || another !== undefined) return [];
+  if (run === undefined || secondRun !== undefined) return [];
   const paths = run.paths!;
-  const rows = paths.slice(0, PATHS_SHOWN).map((path) => [
+  const rows = paths.slice(0, MAX_PATHS_SHOWN).map((path) => [
     `${path.from} → ${path.to}`,
     ...pathCells(path),
   ]);
@@ -116,9 +121,11 @@ function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: n
     styleHeader: (text) => styles.bold(text),
     maxWidth,
   });
-  const more = paths.length - rows.length;
-  const rest = more > 0 ? [styles.dim(`${more} more with --json and --report`)] : [];
-  return ["", table, ...rest, ""];
+  const omittedCount = paths.length - rows.length;
+  const omittedNote = omittedCount > 0
+    ? [styles.dim(`${omittedCount} more with --json and --report`)]
+    : [];
+  return ["", table, ...omittedNote, ""];
 }
 
 function describeLatency(runs: readonly RunEvent[]): string {
@@ -138,8 +145,8 @@ export function describeOverflow(run: RunEvent): string[] {
     ? "1 datagram was"
     : `${formatInteger(overflowed)} datagrams were`;
   return [
-    `${runTitle(run)}: the machine was too busy: ${dropped} lost not on the network, but by ` +
-    "arriving faster than the processes could read. Use fewer processes, or a longer --interval.",
+    `${runTitle(run)}: the machine was too busy: ${dropped} dropped on arrival, because the ` +
+    "processes couldn't read fast enough. Use fewer processes, or a longer --interval.",
   ];
 }
 
@@ -147,18 +154,18 @@ export function describeOverflow(run: RunEvent): string[] {
 export function describeClockJump(run: RunEvent): string[] {
   const { clockJumpMs } = run;
   if (clockJumpMs === undefined) return [];
-  const by = clockJumpMs < 1000
+  const jumpText = clockJumpMs < 1000
     ? "less than 1 s"
     : `${formatInteger(Math.round(clockJumpMs / 1000))} s`;
   return [
     `${
       runTitle(run)
-    }: a machine's clock jumped by ${by}, because it was set or the machine slept. ` +
+    }: a machine's clock jumped by ${jumpText}, because it was set or the machine slept. ` +
     "Latencies measured then may be wrong by as much.",
   ];
 }
 
-/** Says how many messages have a latency, if some weren't delivered everywhere. */
+/** Describes how many messages have a latency, if some weren't delivered everywhere. */
 function describeUncounted(runs: readonly RunEvent[]): string {
   const parts = runs.flatMap((run) => {
     const { latencyMessages, messages } = run;
@@ -167,33 +174,31 @@ function describeUncounted(runs: readonly RunEvent[]): string {
       `${formatInteger(latencyMessages)} of ${formatInteger(messages)} with ${runTitle(run)}`,
     ];
   });
-  return parts.length === 0
-    ? ""
-    : `, counting only messages that got that far: ${parts.join(", ")}`;
+  return parts.length === 0 ? "" : `, counting only delivered messages: ${parts.join(", ")}`;
 }
 
 /** Highlights a non-zero count, unless `isAllowed`. Returns a dash if the count is unknown. */
-function alarm(count: number | null, styles: TableStyles, isAllowed = false): string {
+function highlightCount(count: number | null, styles: TableStyles, isAllowed = false): string {
   if (count === null) return "-";
   return count === 0 || isAllowed ? formatInteger(count) : styles.red(formatInteger(count));
 }
 
-function milliseconds(ms: number | undefined): string {
+function formatMs(ms: number | undefined): string {
   return ms === undefined ? "-" : `${ms.toFixed(1)} ms`;
 }
 
 /** Shows more digits below 1 ms, because a tenth of that matters on a local network. */
-function preciseMilliseconds(ms: number | undefined): string {
-  return ms === undefined || ms >= 1 ? milliseconds(ms) : `${ms.toFixed(3)} ms`;
+function formatPreciseMs(ms: number | undefined): string {
+  return ms === undefined || ms >= 1 ? formatMs(ms) : `${ms.toFixed(3)} ms`;
 }
 
 /** Formats the average cost per message. */
-function perMessage(total: number | null, { messages }: RunEvent, digits: number): string {
+function formatPerMessage(total: number | null, { messages }: RunEvent, digits: number): string {
   if (total === null || messages === null || messages === 0) return "-";
   const cost = total / messages;
   return cost < 1 ? cost.toPrecision(2) : cost.toFixed(digits);
 }
 
-function perSecond(rate: number | null | undefined): string {
+function formatPerSecond(rate: number | null | undefined): string {
   return rate === undefined || rate === null ? "-" : formatInteger(Math.round(rate));
 }

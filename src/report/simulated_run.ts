@@ -58,11 +58,10 @@ export interface SimulatedRunInput {
   readonly campaign: Omit<ShownRun, "properties">;
 }
 
-/** The maximum number of characters kept of a text. */
-const TEXT_MAX = 80;
+const MAX_TEXT_LENGTH = 80;
 
 /** The maximum number of faults in a report. The earliest are kept. */
-const FAULTS_MAX = 2000;
+const MAX_FAULTS = 2000;
 
 /**
  * Builds the part that all reports of simulated runs share.
@@ -86,14 +85,14 @@ export function simulatedRunReport(
 export function truncateFaults(
   faults: readonly FaultSpan[],
 ): Pick<SimulatedRunReport, "faults" | "faultsOmitted"> {
-  const kept = faults.slice(0, FAULTS_MAX);
+  const earliestFaults = faults.slice(0, MAX_FAULTS);
   return {
-    faults: kept.map((span) => ({
+    faults: earliestFaults.map((span) => ({
       ...span,
       at: roundToMicros(span.at),
       end: span.end === null ? null : roundToMicros(span.end),
     })),
-    faultsOmitted: faults.length - kept.length,
+    faultsOmitted: faults.length - earliestFaults.length,
   };
 }
 
@@ -106,11 +105,13 @@ export function propertyVerdicts(
   violations: readonly FoundViolation[],
   notPromised: readonly FoundViolation[],
 ): PropertyVerdict[] {
-  const found = [...violations, ...notPromised];
-  const others = found.filter(({ property }) => !Object.hasOwn(descriptions, property));
-  const names = [...Object.keys(descriptions), ...others.map(({ property }) => property)];
+  const allViolations = [...violations, ...notPromised];
+  const undescribed = allViolations.filter(({ property }) =>
+    !Object.hasOwn(descriptions, property)
+  );
+  const names = [...Object.keys(descriptions), ...undescribed.map(({ property }) => property)];
   return names.map((property) => {
-    const violation = found.find((violation) => violation.property === property);
+    const violation = allViolations.find((violation) => violation.property === property);
     return {
       property,
       description: descriptions[property] ?? "",
@@ -122,11 +123,11 @@ export function propertyVerdicts(
 }
 
 /** Rounds the time in the same way as the end of the run, so that it can't end up later. */
-function roundLocation(place: ViolationLocation): ViolationLocation {
-  return { ...place, at: place.at === null ? null : roundToMicros(place.at) };
+function roundLocation(location: ViolationLocation): ViolationLocation {
+  return { ...location, at: location.at === null ? null : roundToMicros(location.at) };
 }
 
-/** Describes the violations, or says that there are none. */
+/** Describes each violation, or returns "No violations." */
 export function describeViolations({ properties }: ShownRun): string[] {
   const violated = properties.flatMap(({ property, sentence, isPromised }) =>
     sentence === null ? [] : [
@@ -149,20 +150,20 @@ export interface Excerpt<T> {
  * quarter of the items before it.
  */
 export function excerpt<T>(
-  all: readonly T[],
-  max: number,
+  items: readonly T[],
+  maxItems: number,
   isFocus: (item: T) => boolean = () => false,
 ): Excerpt<T> {
-  const total = all.length;
-  if (total <= max) return { items: all, total, first: 0 };
-  const focus = Math.max(0, all.findIndex(isFocus));
-  const first = Math.min(Math.max(0, focus - Math.floor(max / 4)), total - max);
-  return { items: all.slice(first, first + max), total, first };
+  const total = items.length;
+  if (total <= maxItems) return { items, total, first: 0 };
+  const focus = Math.max(0, items.findIndex(isFocus));
+  const first = Math.min(Math.max(0, focus - Math.floor(maxItems / 4)), total - maxItems);
+  return { items: items.slice(first, first + maxItems), total, first };
 }
 
-/** Truncates a text to `TEXT_MAX` characters, without splitting a surrogate pair. */
+/** Truncates a text to `MAX_TEXT_LENGTH` characters, without splitting a surrogate pair. */
 export function truncateText(text: string): string {
-  return [...text.slice(0, 2 * TEXT_MAX)].slice(0, TEXT_MAX).join("");
+  return [...text.slice(0, 2 * MAX_TEXT_LENGTH)].slice(0, MAX_TEXT_LENGTH).join("");
 }
 
 /** Rounds a time to microseconds, the resolution of the simulator. */

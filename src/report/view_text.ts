@@ -1,10 +1,10 @@
 /** Summarizes a run's membership changes in a sentence. */
 
+import { formatInteger } from "../base/plural.ts";
 import type { Departed } from "../history/view_changes.ts";
 import { type RunEvent, runTitle } from "./run_event.ts";
 
-/** The maximum number of departures to list. */
-const LISTED_MAX = 6;
+const MAX_LISTED_DEPARTURES = 6;
 
 /** Describes which processes left the group and which rejoined. Returns nothing if none did. */
 export function describeViews(run: RunEvent): string[] {
@@ -13,13 +13,17 @@ export function describeViews(run: RunEvent): string[] {
   const { count, departures } = views;
   if (departures.length === 0) {
     return [
-      `${runTitle(run)}: the group was interrupted ${times(count - 1)}, and is complete again.`,
+      `${runTitle(run)}: the group was interrupted ${
+        formatTimes(count - 1)
+      }, and is complete again.`,
     ];
   }
-  const listed = departures.slice(0, LISTED_MAX).map(describeDeparture);
-  const more = departures.length - listed.length;
-  if (more > 0) listed.push(`and so on, ${more} more times`);
-  return [`${runTitle(run)}: the membership changed ${times(count - 1)}: ${listed.join("; ")}.`];
+  const listed = departures.slice(0, MAX_LISTED_DEPARTURES).map(describeDeparture);
+  const omittedCount = departures.length - listed.length;
+  if (omittedCount > 0) listed.push(`and so on, ${omittedCount} more times`);
+  return [
+    `${runTitle(run)}: the membership changed ${formatTimes(count - 1)}: ${listed.join("; ")}.`,
+  ];
 }
 
 function describeDeparture({ process, why, returned }: Departed): string {
@@ -32,6 +36,6 @@ function describeDeparture({ process, why, returned }: Departed): string {
   return `process ${process} ${departure}${outcome}`;
 }
 
-function times(count: number): string {
-  return ["once", "twice"][count - 1] ?? `${count.toLocaleString("en-US")} times`;
+function formatTimes(count: number): string {
+  return ["once", "twice"][count - 1] ?? `${formatInteger(count)} times`;
 }

@@ -17,7 +17,7 @@ export interface FileKind {
   readonly name: string;
 }
 
-const REPORT: FileKind = { prefix: HTML_PREFIX, name: "an mpcomm report" };
+const REPORT_FILE_TYPE: FileKind = { prefix: HTML_PREFIX, name: "an mpcomm report" };
 
 /**
  * Checks that an output file can be written, without changing it or leaving a new file behind.
@@ -27,9 +27,9 @@ const REPORT: FileKind = { prefix: HTML_PREFIX, name: "an mpcomm report" };
 export async function checkOutputFile(
   file: string,
   option = "--report",
-  kind = REPORT,
+  fileType = REPORT_FILE_TYPE,
 ): Promise<void> {
-  const exists = await checkOverwritable(file, option, kind);
+  const exists = await checkOverwritable(file, option, fileType);
   try {
     (await Deno.open(file, { write: true, create: true })).close();
     // If the path is a symbolic link, the newly created file is its target.
@@ -45,7 +45,7 @@ async function checkOverwritable(
   option: string,
   { prefix, name }: FileKind,
 ): Promise<boolean> {
-  const info = await Deno.stat(file).catch(() => null); // Opening the file reports any error.
+  const info = await Deno.stat(file).catch(() => null); // If `stat` failed, the caller's attempt to open the file reports the error.
   if (info === null || !info.isFile || info.size === 0) return info !== null;
   if (await readPrefix(file, option, prefix.length) === prefix) return true;
   throw new UsageError(
@@ -58,22 +58,22 @@ async function readPrefix(file: string, option: string, length: number): Promise
   try {
     using handle = await Deno.open(file);
     const bytes = new Uint8Array(length);
-    let filled = 0;
-    while (filled < length) {
-      const count = await handle.read(bytes.subarray(filled));
+    let bytesRead = 0;
+    while (bytesRead < length) {
+      const count = await handle.read(bytes.subarray(bytesRead));
       if (count === null) break;
-      filled += count;
+      bytesRead += count;
     }
-    return new TextDecoder().decode(bytes.subarray(0, filled));
+    return new TextDecoder().decode(bytes.subarray(0, bytesRead));
   } catch (error) {
     throw inputError(error, option, `Cannot read ${file}: ${fileReason(error)}`);
   }
 }
 
 /**
- * Writes a report as a single HTML file, or hands it to the remote lab that requested it.
+ * Writes a report as a single HTML file, or sends it to the remote lab that requested it.
  *
- * @throws {Error} If that fails. The message names the file.
+ * @throws {Error} If writing fails. The message names the file.
  */
 export async function writeReport(
   file: string,
@@ -82,7 +82,7 @@ export async function writeReport(
 ): Promise<void> {
   const { htmlReport } = await import("../html_report.ts");
   try {
-    // The lab announces the report once it has written it.
+    // The lab writes the file and prints its path.
     if (isRelayed()) return sendReportToLab(htmlReport(data));
     const page = htmlReport(data);
     await overwrite(file, () => Deno.writeTextFile(file, page));

@@ -65,7 +65,7 @@ export function orderAxis(
     positions,
     start: 0,
     end,
-    positionAt: timeInterpolator(index.columns.at, positions, end),
+    positionAt: createTimeInterpolator(index.columns.at, positions, end),
   };
 }
 
@@ -96,7 +96,7 @@ export function clocksAgree({ columns: { at }, causeOf }: EventIndex): boolean {
 }
 
 /** Returns a function that maps times to positions by interpolating between events. */
-function timeInterpolator(
+function createTimeInterpolator(
   at: Float64Array,
   positions: Float64Array,
   end: number,

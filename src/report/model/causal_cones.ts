@@ -44,9 +44,9 @@ function markPast(index: EventIndex, event: number, relations: Uint8Array): void
   relations[event] = PAST;
   for (let e = event; e >= 0; e--) {
     if (relations[e] !== PAST) continue;
-    const before = index.neighbourOf(e, -1);
+    const predecessor = index.neighbourOf(e, -1);
     const cause = index.causeOf[e]!;
-    if (before !== NONE) relations[before] = PAST;
+    if (predecessor !== NONE) relations[predecessor] = PAST;
     if (cause !== NONE) relations[cause] = PAST;
   }
 }

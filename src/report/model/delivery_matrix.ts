@@ -20,9 +20,9 @@ export class DeliveryMatrix {
   readonly #hasLog: readonly boolean[];
   readonly #senderNames: readonly string[];
   /** By process: the ranges of rounds that it received by state transfer. */
-  readonly #restored: readonly (readonly (readonly [from: number, to: number])[])[];
+  readonly #restoredRanges: readonly (readonly (readonly [from: number, to: number])[])[];
   readonly #hasLeft: readonly boolean[];
-  readonly #differs: Uint8Array;
+  readonly #isOutOfOrder: Uint8Array;
   /** The number of processes, including those without a log. */
   readonly processes: number;
   readonly columns: number;
@@ -41,17 +41,17 @@ export class DeliveryMatrix {
     this.#hasLog = processes.map(({ hasLog }) => hasLog);
     this.#senderNames = senderNames(processes);
     const starts = views.flatMap((view) => view.starts).filter(({ restored }) => restored > 0);
-    this.#restored = processes.map((_, process) =>
+    this.#restoredRanges = processes.map((_, process) =>
       starts.filter((start) => start.process === process)
         .map(({ delivered, restored }) => [delivered - restored, delivered])
     );
-    const last = views.at(-1);
-    this.#hasLeft = processes.map((_, process) => last?.members.includes(process) === false);
+    const lastView = views.at(-1);
+    this.#hasLeft = processes.map((_, process) => lastView?.members.includes(process) === false);
     this.processes = rounds.length;
     this.columns = count;
     this.first = first;
     this.total = total;
-    this.#differs = this.#findDifferences();
+    this.#isOutOfOrder = this.#findDifferences();
   }
 
   hasLog(process: number): boolean {
@@ -66,7 +66,8 @@ export class DeliveryMatrix {
   /** Whether the process missed this delivery and received it by state transfer. */
   isRestored(process: number, column: number): boolean {
     const round = this.first + column;
-    return this.#restored[process]?.some(([from, to]) => from <= round && round < to) ?? false;
+    return this.#restoredRanges[process]?.some(([from, to]) => from <= round && round < to) ??
+      false;
   }
 
   /** Returns the message that a process delivered in a column, or null. */
@@ -75,7 +76,7 @@ export class DeliveryMatrix {
     return column < sender.length ? { sender: sender[column]!, seq: seq[column]! } : null;
   }
 
-  /** Returns the name of that message, such as "2:17", or null. */
+  /** Returns the name of the message in a cell, such as "2:17", or null. */
   nameAt(process: number, column: number): string | null {
     const message = this.at(process, column);
     return message && `${this.#senderNames[message.sender] ?? message.sender}:${message.seq}`;
@@ -100,13 +101,13 @@ export class DeliveryMatrix {
    * Whether the processes delivered different messages in a column. Ignores those without a log.
    */
   isOutOfOrder(column: number): boolean {
-    return this.#differs[column] === 1;
+    return this.#isOutOfOrder[column] === 1;
   }
 
   /** Counts the out-of-order columns from `from` up to but excluding `to`. */
   countOutOfOrder(from = 0, to = this.columns): number {
     let count = 0;
-    for (let column = from; column < to; column++) count += this.#differs[column]!;
+    for (let column = from; column < to; column++) count += this.#isOutOfOrder[column]!;
     return count;
   }
 
@@ -120,24 +121,24 @@ export class DeliveryMatrix {
   }
 
   #findDifferences(): Uint8Array {
-    const differs = new Uint8Array(this.columns);
-    const logged = [...this.#rounds.keys()].filter((process) => this.hasLog(process));
+    const isOutOfOrder = new Uint8Array(this.columns);
+    const loggedProcesses = [...this.#rounds.keys()].filter((process) => this.hasLog(process));
     // Use a process that stayed until the end as the reference, because its log is the longest.
-    const [first, ...others] = logged.sort((a, b) =>
+    const [first, ...otherProcesses] = loggedProcesses.sort((a, b) =>
       Number(this.#hasLeft[a]) - Number(this.#hasLeft[b])
     );
-    if (first === undefined) return differs;
+    if (first === undefined) return isOutOfOrder;
     const reference = this.#rounds[first]!;
-    for (const process of others) {
+    for (const process of otherProcesses) {
       const { sender, seq } = this.#rounds[process]!;
       const end = this.#hasLeft[process] ? Math.min(sender.length, this.columns) : this.columns;
       // Beyond its end, a typed array returns undefined, which stands for no delivery.
       for (let column = 0; column < end; column++) {
         if (sender[column] !== reference.sender[column] || seq[column] !== reference.seq[column]) {
-          differs[column] = 1;
+          isOutOfOrder[column] = 1;
         }
       }
     }
-    return differs;
+    return isOutOfOrder;
   }
 }

@@ -9,7 +9,7 @@
 import { MessageNumbers } from "../../history/message_numbers.ts";
 import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "../event_columns.ts";
 
-/** No event. */
+/** The event number that stands for "no event". */
 export const NONE = -1;
 
 /** A delivery within this time of the arrival counts as immediate. */
@@ -24,8 +24,8 @@ export class EventIndex {
   /** By event: its message. */
   readonly messageOf: Int32Array;
   /**
-   * By event: for a receipt, the multicast of its message by another process. The same for a
-   * delivery if its process has no earlier event of the message. Otherwise {@linkcode NONE}.
+   * By event: the multicast at another process that caused it, or {@linkcode NONE}. A receipt has a
+   * cause; a delivery has one only if no receipt precedes it.
    */
   readonly causeOf: Int32Array;
   /**
@@ -42,16 +42,16 @@ export class EventIndex {
   readonly #lanes: readonly Int32Array[];
   readonly #deliveries: readonly Int32Array[];
   readonly #deliveredBefore: readonly number[];
-  readonly #numbers = new MessageNumbers();
+  readonly #messageNumbers = new MessageNumbers();
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
   readonly #multicasts: Int32Array;
   /**
-   * The events of message m are `#grouped[#firstOf[m]]` up to but excluding `#grouped[#firstOf[m +
-   * 1]]`.
+   * The events of message m start at `#messageOffsets[m]` in `#eventsByMessage`, and end where
+   * those of message m + 1 start.
    */
-  readonly #firstOf: Uint32Array;
-  readonly #grouped: Int32Array;
+  readonly #messageOffsets: Uint32Array;
+  readonly #eventsByMessage: Int32Array;
 
   /** The sender part of message names, by process. Defaults to the process number. */
   readonly senderNames: readonly string[];
@@ -69,11 +69,11 @@ export class EventIndex {
     this.processes = processes;
     this.#deliveredBefore = deliveredBefore;
     this.messageOf = this.#numberMessages();
-    ({ senders: this.#senders, seqs: this.#seqs } = this.#numbers.names());
+    ({ senders: this.#senders, seqs: this.#seqs } = this.#messageNumbers.names());
     this.rankOf = new Int32Array(this.length);
     this.positionOf = new Int32Array(this.length).fill(NONE);
     ({ lanes: this.#lanes, deliveries: this.#deliveries } = this.#sortByProcess());
-    ({ firstOf: this.#firstOf, grouped: this.#grouped } = this.#sortByMessage());
+    ({ firstOf: this.#messageOffsets, grouped: this.#eventsByMessage } = this.#sortByMessage());
     this.causeOf = new Int32Array(this.length).fill(NONE);
     this.arrivalOf = new Int32Array(this.length).fill(NONE);
     this.deliveryOf = new Int32Array(this.length).fill(NONE);
@@ -93,7 +93,10 @@ export class EventIndex {
 
   /** Returns the events of a message, in order. */
   eventsOf(message: number): Int32Array {
-    return this.#grouped.subarray(this.#firstOf[message]!, this.#firstOf[message + 1]!);
+    return this.#eventsByMessage.subarray(
+      this.#messageOffsets[message]!,
+      this.#messageOffsets[message + 1]!,
+    );
   }
 
   /** Returns the event that multicast a message, or {@linkcode NONE}. */
@@ -117,14 +120,16 @@ export class EventIndex {
 
   /** Returns the number of a message, or -1 if it has no events. */
   find(sender: number, seq: number): number {
-    const message = this.#numbers.find(sender, seq);
+    const message = this.#messageNumbers.find(sender, seq);
     return message >= 0 && this.eventsOf(message).length > 0 ? message : -1;
   }
 
   /** Whether any of a sender's messages from `first` to `last` has an event. */
   hasAny(sender: number, first: number, last: number): boolean {
     const { sender: senders, seq } = this.columns;
-    return senders.some((each, e) => each === sender && first <= seq[e]! && seq[e]! <= last);
+    return senders.some((eventSender, e) =>
+      eventSender === sender && first <= seq[e]! && seq[e]! <= last
+    );
   }
 
   /** Returns the delivery at a position in a process's delivery log, or {@linkcode NONE}. */
@@ -155,9 +160,9 @@ export class EventIndex {
 
   #numberMessages(): Int32Array {
     const { sender, seq } = this.columns;
-    for (let e = 0; e < this.length; e++) this.#numbers.register(sender[e]!, seq[e]!);
-    this.#numbers.layOut();
-    return Int32Array.from(sender, (each, e) => this.#numbers.add(each, seq[e]!));
+    for (let e = 0; e < this.length; e++) this.#messageNumbers.register(sender[e]!, seq[e]!);
+    this.#messageNumbers.layOut();
+    return Int32Array.from(sender, (process, e) => this.#messageNumbers.add(process, seq[e]!));
   }
 
   #sortByProcess(): { lanes: Int32Array[]; deliveries: Int32Array[] } {
@@ -173,8 +178,9 @@ export class EventIndex {
       this.positionOf[e] = (this.#deliveredBefore[p] ?? 0) + deliveries[p]!.length;
       deliveries[p]!.push(e);
     }
-    const pack = (lists: readonly number[][]) => lists.map((list) => Int32Array.from(list));
-    return { lanes: pack(lanes), deliveries: pack(deliveries) };
+    const toTypedArrays = (lists: readonly number[][]) =>
+      lists.map((list) => Int32Array.from(list));
+    return { lanes: toTypedArrays(lanes), deliveries: toTypedArrays(deliveries) };
   }
 
   #sortByMessage(): { firstOf: Uint32Array; grouped: Int32Array } {

@@ -63,16 +63,16 @@ export function stackingOrder(
   events: readonly number[],
 ): number[] {
   const { kind } = index.columns;
-  const violating = new Set(violations.map(({ event }) => event));
-  const isOfMulticast = (event: number) =>
+  const violatingEvents = new Set(violations.map(({ event }) => event));
+  const isOwnDelivery = (event: number) =>
     kind[index.arrivalOf[event]!] === MULTICAST && events.includes(index.arrivalOf[event]!);
-  const depthOf = (event: number) => {
-    if (violating.has(event)) return 0;
+  const stackDepth = (event: number) => {
+    if (violatingEvents.has(event)) return 0;
     if (kind[event] === MULTICAST) return 2;
-    if (kind[event] === DELIVER) return isOfMulticast(event) ? 1 : 3;
+    if (kind[event] === DELIVER) return isOwnDelivery(event) ? 1 : 3;
     return 4;
   };
-  return events.toSorted((a, b) => depthOf(a) - depthOf(b));
+  return events.toSorted((a, b) => stackDepth(a) - stackDepth(b));
 }
 
 /**

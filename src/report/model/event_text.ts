@@ -1,6 +1,6 @@
 /** Describes events in English: what happened, when, and how long it took. */
 
-import { formatInteger } from "../../base/plural.ts";
+import { formatInteger, plural } from "../../base/plural.ts";
 import { DELIVER, MULTICAST, RECEIVE } from "../event_columns.ts";
 import type { CausalCones } from "./causal_cones.ts";
 import { FUTURE, PAST } from "./causal_cones.ts";
@@ -40,13 +40,13 @@ export const EXTENT_SUFFIX: Readonly<Record<RunExtent, string>> = {
 /** Describes an event, in one sentence without a full stop. */
 export function describeEvent(context: EventContext, event: number): string {
   const { columns: { kind, time } } = context.index;
-  const remarks = kind[event] === MULTICAST
+  const details = kind[event] === MULTICAST
     ? describeMulticast(context, event)
     : kind[event] === RECEIVE
     ? describeReceipt(context, event)
     : describeDelivery(context, event);
   const clock = Number.isNaN(time[event]!) ? [] : [`logical time ${time[event]}`];
-  return `${eventHeadline(context, event)} ${parenthesize([...remarks, ...clock])}`.trim();
+  return `${eventHeadline(context, event)} ${parenthesize([...details, ...clock])}`.trim();
 }
 
 /** Returns a headline such as "p3 delivered 2:17". */
@@ -59,32 +59,28 @@ export function eventHeadline({ index, names }: EventContext, event: number): st
 
 /** Describes the sizes of the causal past and future, without the final full stop. */
 export function describeCones(
-  { extent, unlogged }: Pick<EventContext, "extent" | "unlogged">,
+  { extent, unlogged: unloggedCauses }: Pick<EventContext, "extent" | "unlogged">,
   { counts }: CausalCones,
 ): string {
-  return `Causal past: ${formatEventCount(counts[PAST]!)}, future: ${
-    formatEventCount(counts[FUTURE]!)
+  return `Causal past: ${plural(counts[PAST]!, "event")}, future: ${
+    plural(counts[FUTURE]!, "event")
   }, ` +
-    `concurrent: ${formatEventCount(counts[CONCURRENT]!)}${
+    `concurrent: ${plural(counts[CONCURRENT]!, "event")}${
       EXTENT_SUFFIX[extent] && `,${EXTENT_SUFFIX[extent]}`
     }` +
-    (unlogged === null
+    (unloggedCauses === null
       ? ""
-      : `. This counts only messages, since logs don't contain ${unlogged}, which deliveries also depend on`);
-}
-
-function formatEventCount(count: number): string {
-  return count === 1 ? "1 event" : `${formatInteger(count)} events`;
+      : `. This counts only messages, since logs don't contain ${unloggedCauses}, which deliveries also depend on`);
 }
 
 const DAY_MS = 86_400_000;
-const IN_TENTHS = { minimumFractionDigits: 1, maximumFractionDigits: 1 };
+const ONE_DECIMAL = { minimumFractionDigits: 1, maximumFractionDigits: 1 };
 
 /** Formats a duration with a suitable unit and precision. */
 export function formatMillis(ms: number): string {
   // Durations this long come from incorrect clocks.
   if (Math.abs(ms) >= 2 * DAY_MS) return `${formatInteger(Math.round(ms / DAY_MS))} days`;
-  if (Math.abs(ms) >= 10_000) return `${(ms / 1000).toLocaleString("en-US", IN_TENTHS)} s`;
+  if (Math.abs(ms) >= 10_000) return `${(ms / 1000).toLocaleString("en-US", ONE_DECIMAL)} s`;
   return Math.abs(ms) < 100
     ? `${ms.toFixed(Math.abs(ms) < 1 ? 2 : 1)} ms`
     : `${formatInteger(Math.round(ms))} ms`;
@@ -97,34 +93,34 @@ function describeMulticast(context: EventContext, event: number): string[] {
   const deliveries = index.eventsOf(message).filter((e) =>
     kind[e] === DELIVER && !isRestored(context, e)
   );
-  const delivered = new Set(Array.from(deliveries, (e) => process[e]!)).size;
-  const isAll = delivered === index.processes;
-  const suffix = isAll ? "" : EXTENT_SUFFIX[extent];
+  const delivererCount = new Set(Array.from(deliveries, (e) => process[e]!)).size;
+  const isDeliveredByAll = delivererCount === index.processes;
+  const suffix = isDeliveredByAll ? "" : EXTENT_SUFFIX[extent];
   // Omit the total, because not all processes were in the group at the same time.
   const processes = group !== null
-    ? `${delivered} ${delivered === 1 ? "process" : "processes"}`
-    : `${delivered} of ${index.processes} processes`;
-  const remarks = [`delivered by ${processes}${suffix}`];
+    ? plural(delivererCount, "process", "processes")
+    : `${delivererCount} of ${index.processes} processes`;
+  const details = [`delivered by ${processes}${suffix}`];
   const last = deliveries.at(-1);
   const elapsedMs = last === undefined ? NaN : at[last]! - at[event]!;
-  if (sharesClock && elapsedMs >= 0) remarks.push(`the last one ${formatMillis(elapsedMs)} later`);
-  return remarks;
+  if (sharesClock && elapsedMs >= 0) details.push(`the last one ${formatMillis(elapsedMs)} later`);
+  return details;
 }
 
 function describeReceipt(context: EventContext, event: number): string[] {
   const { index, extent } = context;
   const { at } = index.columns;
   const delivery = index.deliveryOf[event]!;
-  const remarks = sinceMulticast(context, event);
-  if (delivery === NONE) return [...remarks, `no delivery follows${EXTENT_SUFFIX[extent]}`];
-  if (isRestored(context, delivery)) return [...remarks, "its delivery was missed"];
+  const details = describeTimeSinceMulticast(context, event);
+  if (delivery === NONE) return [...details, `no delivery follows${EXTENT_SUFFIX[extent]}`];
+  if (isRestored(context, delivery)) return [...details, "its delivery was missed"];
   const elapsedMs = at[delivery]! - at[event]!;
-  const wait = !index.isHeldBack(delivery)
+  const waitText = !index.isHeldBack(delivery)
     ? "delivered immediately"
     : Number.isNaN(elapsedMs)
     ? "held back until delivery"
     : `held back for ${formatMillis(elapsedMs)}`;
-  return [...remarks, wait];
+  return [...details, waitText];
 }
 
 function describeDelivery(context: EventContext, event: number): string[] {
@@ -133,15 +129,15 @@ function describeDelivery(context: EventContext, event: number): string[] {
   const arrival = index.arrivalOf[event]!;
   const round = `round ${formatInteger(index.positionOf[event]! + 1)}`;
   if (isRestored(context, event)) return [round, "missed, and recovered by state transfer"];
-  const remarks = [
+  const details = [
     round,
-    ...sinceMulticast(context, event),
+    ...describeTimeSinceMulticast(context, event),
   ];
-  if (arrival === NONE || kind[arrival] === MULTICAST) return remarks;
+  if (arrival === NONE || kind[arrival] === MULTICAST) return details;
   const elapsedMs = at[event]! - at[arrival]!;
-  if (!index.isHeldBack(event)) return [...remarks, "not held back"];
+  if (!index.isHeldBack(event)) return [...details, "not held back"];
   return [
-    ...remarks,
+    ...details,
     Number.isNaN(elapsedMs) ? "held back" : `held back for ${formatMillis(elapsedMs)}`,
   ];
 }
@@ -151,7 +147,7 @@ function isRestored({ group }: EventContext, event: number): boolean {
 }
 
 /** Describes the time since the message was multicast, if the clocks are comparable. */
-function sinceMulticast({ index, sharesClock }: EventContext, event: number): string[] {
+function describeTimeSinceMulticast({ index, sharesClock }: EventContext, event: number): string[] {
   const { at, process } = index.columns;
   const multicast = index.multicastOf(index.messageOf[event]!);
   if (multicast === NONE) return ["its multicast is not among these events"];
@@ -163,7 +159,7 @@ function sinceMulticast({ index, sharesClock }: EventContext, event: number): st
   return Number.isNaN(elapsedMs) ? [] : [`${formatMillis(elapsedMs)} after its multicast`];
 }
 
-/** Joins the remarks and puts them in brackets, if there are any. */
-function parenthesize(remarks: readonly string[]): string {
-  return remarks.length === 0 ? "" : `(${remarks.join(", ")})`;
+/** Joins the details and puts them in parentheses; empty if there are none. */
+function parenthesize(details: readonly string[]): string {
+  return details.length === 0 ? "" : `(${details.join(", ")})`;
 }

@@ -11,14 +11,14 @@ export interface FaultBand {
   /** In milliseconds since the run's first event; the end may be Infinity. */
   readonly from: number;
   readonly to: number;
-  /** "p2 paused", "p0, p1 | p2 cut off". */
+  /** For example, "p2 paused" or "p0, p1 | p2 cut". */
   readonly label: string;
   /** The row of a link fault, from 0. Process faults are drawn on the process's lane instead. */
   readonly row: number;
 }
 
 /** The maximum number of rows; faults that don't fit share the last one. */
-const ROWS_MAX = 3;
+const MAX_ROWS = 3;
 
 /** Prepares the faults of a trace; `startAt` is when the run's first event happened. */
 export function faultBands(
@@ -26,11 +26,11 @@ export function faultBands(
   startAt: number,
   names: readonly string[],
 ): FaultBand[] {
-  const rows: number[] = [];
+  const rowEnds: number[] = [];
   return [...trace.faults].sort((a, b) => a.at - b.at).map((fault) => {
     const from = fault.at - startAt;
     const to = fault.end === null ? Infinity : fault.end - startAt;
-    const row = fault.process === null ? takeRow(rows, from, to) : 0;
+    const row = fault.process === null ? allocateRow(rowEnds, from, to) : 0;
     return { fault, from, to, label: faultLabel(fault, names), row };
   });
 }
@@ -43,18 +43,18 @@ export function countFaultRows(bands: readonly FaultBand[]): number {
 /** Describes a fault and its times. */
 export function describeFault({ label, from, to, fault }: FaultBand): string {
   if (to === Infinity || fault.kind === "crash") return `${label} at ${formatMillis(from)}`;
-  const since = from < 0 ? "before the first event" : formatMillis(from);
-  return `${label} from ${since} to ${formatMillis(to)}`;
+  const startText = from < 0 ? "before the first event" : formatMillis(from);
+  return `${label} from ${startText} to ${formatMillis(to)}`;
 }
 
-function takeRow(rows: number[], from: number, to: number): number {
-  let row = rows.findIndex((end) => end <= from);
-  if (row < 0) row = Math.min(rows.length, ROWS_MAX - 1);
-  rows[row] = Math.max(rows[row] ?? -Infinity, to);
+function allocateRow(rowEnds: number[], from: number, to: number): number {
+  let row = rowEnds.findIndex((end) => end <= from);
+  if (row < 0) row = Math.min(rowEnds.length, MAX_ROWS - 1);
+  rowEnds[row] = Math.max(rowEnds[row] ?? -Infinity, to);
   return row;
 }
 
-const STATES: Readonly<Record<TracedFault["kind"], string>> = {
+const FAULT_STATES: Readonly<Record<TracedFault["kind"], string>> = {
   pause: "paused",
   crash: "crashed",
   slow: "slow",
@@ -63,7 +63,7 @@ const STATES: Readonly<Record<TracedFault["kind"], string>> = {
 };
 
 function faultLabel(fault: TracedFault, names: readonly string[]): string {
-  return `${describeAffected(fault, names)} ${STATES[fault.kind]}`;
+  return `${describeAffected(fault, names)} ${FAULT_STATES[fault.kind]}`;
 }
 
 /** Names the affected process or links: "p2", "p0 → p1", "p0, p1 | p2", "4 links". */
@@ -77,8 +77,8 @@ export function describeAffected(
   if (links.length === 1) return `${nameOf(first!.from)} → ${nameOf(first!.to)}`;
   const sides = first === undefined ? null : findSides(links, names.length, first.from);
   if (sides === null) return `${links.length} links`;
-  const list = (side: readonly number[]) => side.map(nameOf).join(", ");
-  return `${list(sides.here)} ${sides.isOneWay ? "→" : "|"} ${list(sides.there)}`;
+  const formatSide = (side: readonly number[]) => side.map(nameOf).join(", ");
+  return `${formatSide(sides.here)} ${sides.isOneWay ? "→" : "|"} ${formatSide(sides.there)}`;
 }
 
 /**
@@ -90,18 +90,18 @@ function findSides(
   processes: number,
   member: number,
 ): { here: number[]; there: number[]; isOneWay: boolean } | null {
-  const isLink = new Set(links.map(({ from, to }) => from * processes + to));
-  const all = Array.from({ length: processes }, (_, p) => p);
-  const there = all.filter((p) => isLink.has(member * processes + p));
-  const here = all.filter((p) => !there.includes(p));
-  const between = (from: readonly number[], to: readonly number[]) =>
-    from.flatMap((p) => to.filter((q) => isLink.has(p * processes + q))).length;
-  const forward = between(here, there);
-  const backward = between(there, here);
-  const pairs = here.length * there.length;
+  const linkKeys = new Set(links.map(({ from, to }) => from * processes + to));
+  const allProcesses = Array.from({ length: processes }, (_, p) => p);
+  const targetSide = allProcesses.filter((p) => linkKeys.has(member * processes + p));
+  const sourceSide = allProcesses.filter((p) => !targetSide.includes(p));
+  const countLinks = (from: readonly number[], to: readonly number[]) =>
+    from.flatMap((p) => to.filter((q) => linkKeys.has(p * processes + q))).length;
+  const forward = countLinks(sourceSide, targetSide);
+  const backward = countLinks(targetSide, sourceSide);
+  const pairs = sourceSide.length * targetSide.length;
   if (
-    forward !== pairs || forward + backward !== isLink.size ||
+    forward !== pairs || forward + backward !== linkKeys.size ||
     (backward !== 0 && backward !== pairs)
   ) return null;
-  return { here, there, isOneWay: backward === 0 };
+  return { here: sourceSide, there: targetSide, isOneWay: backward === 0 };
 }

@@ -1,6 +1,6 @@
 /**
- * Prepares the flights of a network trace for drawing: a line from lane to lane for each copy of a
- * message.
+ * Prepares a network trace for drawing. A flight is one transmitted copy of a message, and is drawn
+ * as a line from the sender's lane to the receiver's.
  */
 
 import type { Flight, NetworkTrace } from "../../history/network_trace.ts";
@@ -8,7 +8,10 @@ import { DELIVER, RECEIVE } from "../event_columns.ts";
 import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** The style in which a copy is drawn. */
+/**
+ * How a copy is drawn. An "unheard" copy reached a crashed process, and an "underway" one was still
+ * in flight when the run ended.
+ */
 export type FlightStyle =
   | "message"
   | "retransmission"
@@ -25,7 +28,7 @@ export interface FlightLine {
   readonly style: FlightStyle;
   /** {@linkcode NONE} if the message has no events. */
   readonly message: number;
-  /** The multicast that sent it; {@linkcode NONE} if it was sent later. */
+  /** The multicast that sent the copy; {@linkcode NONE} if the copy was sent later. */
   readonly from: number;
   /** The receipt (or delivery) that the copy caused, or {@linkcode NONE}. */
   readonly to: number;
@@ -46,26 +49,32 @@ const TOLERANCE_MS = 0.002;
 const TYPICAL_QUANTILE = 0.1;
 
 /**
- * Prepares the copies. `startAt` is the time of the run's first event, and `isPart` says whether
- * the events are only a part of the run.
+ * Returns a line for each copy.
+ *
+ * @param startAt The time of the run's first event.
+ * @param isExcerpt Whether the events are only a part of the run.
  */
 export function flightLines(
   index: EventIndex,
   trace: NetworkTrace,
   startAt: number,
-  isPart = false,
+  isExcerpt = false,
 ): FlightLine[] {
-  // In a part of a run, later events are unknown.
-  const until = isPart ? index.columns.at.reduce((a, b) => Math.max(a, b), -Infinity) : Infinity;
-  const typical = new TypicalDelays(trace.flights);
+  // The events after an excerpt are unknown.
+  const knownUntil = isExcerpt
+    ? index.columns.at.reduce((a, b) => Math.max(a, b), -Infinity)
+    : Infinity;
+  const typicalDelays = new TypicalDelays(trace.flights);
   const dueTime = (flight: Flight) =>
-    flight.arrivedAt ?? Math.min(flight.sentAt + typical.of(flight), partitionEnd(trace, flight));
+    flight.arrivedAt ??
+      Math.min(flight.sentAt + typicalDelays.of(flight), partitionEnd(trace, flight));
   return trace.flights.map((flight) => {
     const sentAt = flight.sentAt - startAt;
     const dueAt = dueTime(flight) - startAt;
     const message = index.find(flight.sender, flight.seq);
     const multicast = message < 0 ? NONE : index.multicastOf(message);
-    const isFirst = multicast !== NONE && index.columns.process[multicast] === flight.from &&
+    const isSentByMulticast = multicast !== NONE &&
+      index.columns.process[multicast] === flight.from &&
       Math.abs(index.columns.at[multicast]! - sentAt) < TOLERANCE_MS;
     const hasArrived = flight.fate === "arrived";
     const to = hasArrived ? findArrival(index, message, flight.to, dueAt) : NONE;
@@ -73,11 +82,11 @@ export function flightLines(
       flight,
       style: flightStyle(flight),
       message,
-      from: isFirst ? multicast : NONE,
+      from: isSentByMulticast ? multicast : NONE,
       to,
       sentAt,
       dueAt,
-      isIgnored: hasArrived && message >= 0 && to === NONE && dueAt < until,
+      isIgnored: hasArrived && message >= 0 && to === NONE && dueAt < knownUntil,
     };
   });
 }

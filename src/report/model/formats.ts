@@ -31,15 +31,17 @@ export function formatAverage(total: number | null, count: number | null): strin
  * Describes the size of a run, such as `3 processes, 20 messages each`.
  *
  * @param processes Null if not known yet.
- * @param senders How many of them multicast, counted from the first; null for all.
+ * @param senders Only the first `senders` processes multicast; null if all do.
  */
 export function describeSize(
   processes: number | null,
-  messagesEach: number,
+  messagesPerSender: number,
   senders: number | null,
 ): string {
-  const all = processes === null ? "Processes" : plural(processes, "process", "processes");
-  const messages = `${all}, ${plural(messagesEach, "message")}`;
+  const processesText = processes === null
+    ? "Processes"
+    : plural(processes, "process", "processes");
+  const messages = `${processesText}, ${plural(messagesPerSender, "message")}`;
   if (processes === 1) return messages;
   if (senders === null || senders >= (processes ?? Infinity)) return `${messages} each`;
   return senders === 1
@@ -52,8 +54,8 @@ export function capitalize(text: string): string {
 }
 
 /** Formats a fraction as a percentage with three significant digits and no exponent. */
-export function formatPercent(share: number): string {
-  const percent = 100 * share;
+export function formatPercent(fraction: number): string {
+  const percent = 100 * fraction;
   if (percent === 0) return "0 %";
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(percent))));
   const text = percent.toFixed(digits);
@@ -65,7 +67,7 @@ export function formatAt(ms: number): string {
   return `${(ms / 1000).toFixed(ms >= 1000 ? 3 : 4)} s`;
 }
 
-/** Like `formatAt`, but returns a dash for null. */
+/** Like `formatTimestamp`, but returns a dash for null. */
 export function formatOptionalAt(ms: number | null): string {
   return ms === null ? "–" : formatAt(ms);
 }
@@ -92,21 +94,21 @@ export function processLabels(
   processes: readonly Pick<ReportedProcess, "name" | "logName" | "previousIncarnation">[],
 ): string[] {
   const senders = senderNames(processes);
-  const isPlain = processes.every(({ name, previousIncarnation }, i) =>
+  const hasDefaultNames = processes.every(({ name, previousIncarnation }, i) =>
     previousIncarnation !== undefined || name === senders[i] || name === `p${senders[i]}`
   );
-  const labelOf = (i: number) => {
+  const baseLabel = (i: number) => {
     const sender = senders[i]!;
-    return !isPlain
+    return !hasDefaultNames
       ? `${processes[i]!.name} (${sender})`
       : /^\d+$/.test(sender)
       ? `p${sender}`
       : sender;
   };
   return processes.map(({ previousIncarnation }, i) => {
-    if (previousIncarnation === undefined) return labelOf(i);
+    if (previousIncarnation === undefined) return baseLabel(i);
     const first = firstIncarnation(processes, i);
-    return `${isPlain ? labelOf(first) : processes[first]!.name} again (${senders[i]})`;
+    return `${hasDefaultNames ? baseLabel(first) : processes[first]!.name} again (${senders[i]})`;
   });
 }
 

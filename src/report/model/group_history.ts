@@ -32,7 +32,7 @@ export class GroupHistory {
   /** By event: 1 for a delivery that was received by state transfer. */
   readonly isRestored: Uint8Array;
   readonly #index: EventIndex;
-  readonly #startsOf: readonly (readonly LinkedStart[])[];
+  readonly #installationsByProcess: readonly (readonly LinkedStart[])[];
 
   constructor(index: EventIndex, views: readonly ReportedView[], log: OrderReport["log"]) {
     this.#index = index;
@@ -44,19 +44,21 @@ export class GroupHistory {
     this.views = views.filter((view) => !isLater(view)).map((view, i) => ({
       view,
       starts: view.starts.map((start) => this.#link(view, start, first)),
-      pause: i === 0 ? NONE : firstAfter(index, Math.min(...view.starts.map(({ since }) => since))),
+      pause: i === 0
+        ? NONE
+        : firstEventAfter(index, Math.min(...view.starts.map(({ since }) => since))),
     }));
-    const all = this.views.flatMap(({ starts }) => starts);
-    this.#startsOf = Array.from(
+    const allInstallations = this.views.flatMap(({ starts }) => starts);
+    this.#installationsByProcess = Array.from(
       { length: index.processes },
-      (_, process) => all.filter((start) => start.process === process),
+      (_, process) => allInstallations.filter((start) => start.process === process),
     );
-    this.isRestored = this.#findRestored(all);
+    this.isRestored = this.#findRestored(allInstallations);
   }
 
   /** Returns the view installations of a process, in order. */
   startsOf(process: number): readonly LinkedStart[] {
-    return this.#startsOf[process] ?? [];
+    return this.#installationsByProcess[process] ?? [];
   }
 
   /** Whether a process is in the last view. */
@@ -66,18 +68,18 @@ export class GroupHistory {
 
   /** Whether a process was excluded from a view although it was still running. */
   wasExcluded(process: number): boolean {
-    const departed = this.views.findIndex(({ view }) =>
-      view.left.some((each) => each.process === process)
+    const departureViewIndex = this.views.findIndex(({ view }) =>
+      view.left.some((departure) => departure.process === process)
     );
-    return departed >= 0 && this.exitReason(process) === null;
+    return departureViewIndex >= 0 && this.exitReason(process) === null;
   }
 
   /** Returns why a process left the group permanently; null if it is a member or might rejoin. */
   exitReason(process: number): "crashed" | "left" | null {
     if (this.isMember(process)) return null;
     const departures = this.views.flatMap(({ view }) => view.left);
-    const why = departures.findLast((each) => each.process === process)?.why;
-    return why === "ended" ? "crashed" : why === "left" ? "left" : null;
+    const reason = departures.findLast((departure) => departure.process === process)?.why;
+    return reason === "ended" ? "crashed" : reason === "left" ? "left" : null;
   }
 
   /**
@@ -118,6 +120,6 @@ export class GroupHistory {
 }
 
 /** Returns the first event after a time, or {@linkcode NONE}. */
-function firstAfter({ columns: { at } }: EventIndex, time: number): number {
-  return at.findIndex((each) => each > time);
+function firstEventAfter({ columns: { at } }: EventIndex, time: number): number {
+  return at.findIndex((eventTime) => eventTime > time);
 }

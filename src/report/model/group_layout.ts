@@ -55,13 +55,13 @@ export interface GroupLayout {
 export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   const { group, index } = scene;
   if (group === null) return null;
-  const shown = group.views.map((linked) =>
-    linked.starts.map((start) => layOutStart(axis, linked, start))
+  const spans = group.views.map((linked) =>
+    linked.starts.map((start) => layOutInstallation(axis, linked, start))
   );
   const bandStarts = group.views.map(({ view }, i) =>
     i === 0
       ? -Infinity
-      : Math.min(...shown[i]!.map(({ at }) => at), view.starts.length === 0 ? axis.end : Infinity)
+      : Math.min(...spans[i]!.map(({ at }) => at), view.starts.length === 0 ? axis.end : Infinity)
   );
   const bands = group.views.map(({ view }, i) => ({
     view,
@@ -70,15 +70,15 @@ export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   }));
   return {
     bands,
-    starts: shown.slice(1).flat(),
+    starts: spans.slice(1).flat(),
     lanes: Array.from(
       { length: index.processes },
-      (_, process) => laneHistory(scene, axis, bands, shown.flat(), process),
+      (_, process) => buildLaneHistory(scene, axis, bands, spans.flat(), process),
     ),
   };
 }
 
-function layOutStart(axis: Axis, { pause }: LinkedView, start: LinkedStart): ShownStart {
+function layOutInstallation(axis: Axis, { pause }: LinkedView, start: LinkedStart): ShownStart {
   if (axis.kind === "time") {
     return { start, from: start.since, to: start.at, at: start.at };
   }
@@ -93,21 +93,21 @@ function layOutStart(axis: Axis, { pause }: LinkedView, start: LinkedStart): Sho
     : { start, from: to - STALL_COLUMNS + 1, to, at };
 }
 
-function laneHistory(
+function buildLaneHistory(
   scene: Scene,
   axis: Axis,
   bands: readonly ViewBand[],
   starts: readonly ShownStart[],
   process: number,
 ): LaneHistory {
-  const startsByView = new Map(
+  const spansByView = new Map(
     starts.filter(({ start }) => start.process === process)
-      .map((shown) => [shown.start.view, shown]),
+      .map((spans) => [spans.start.view, spans]),
   );
   const segments: LaneSegment[] = [];
   for (const { view, from, to } of bands) {
     const last = segments.at(-1);
-    const start = startsByView.get(view);
+    const start = spansByView.get(view);
     // A joiner counts as a member only after its state transfer.
     const isMember = view.members.includes(process) &&
       (start !== undefined || last?.isMember !== false);
@@ -118,7 +118,7 @@ function laneHistory(
       segments[segments.length - 1] = { ...last, to };
     } else segments.push({ from: segmentStart, to, isMember });
   }
-  const end = laneEnd(scene, axis, process);
+  const end = findLaneExit(scene, axis, process);
   if (end === null) return { segments, end };
   return {
     segments: segments.filter(({ from }) => from < end.at)
@@ -128,7 +128,11 @@ function laneHistory(
 }
 
 /** Returns where the process exited, if it did during the run. */
-function laneEnd({ faults, group, index }: Scene, axis: Axis, process: number): LaneEnd | null {
+function findLaneExit(
+  { faults, group, index }: Scene,
+  axis: Axis,
+  process: number,
+): LaneEnd | null {
   const crash = faults.find(({ fault }) => fault.kind === "crash" && fault.process === process);
   if (crash !== undefined) return { at: axis.positionAt(crash.from), why: "crashed" };
   const why = group!.exitReason(process);

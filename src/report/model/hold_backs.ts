@@ -10,7 +10,7 @@ import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { FaultBand } from "./fault_bands.ts";
 
-/** A message that waited. */
+/** A message that waited between its arrival and its delivery. */
 export interface HoldBack {
   readonly message: number;
   /** Its receipt, or its multicast. */
@@ -44,37 +44,37 @@ export interface HoldBackLane {
  */
 export function holdBacks(
   index: EventIndex,
-  isWanted: (message: number) => boolean = () => true,
+  isIncluded: (message: number) => boolean = () => true,
   droppedAt: (arrival: number) => number = () => NONE,
 ): HoldBackLane[] {
   return Array.from(
     { length: index.processes },
-    (_, process) => holdBacksAt(index, process, isWanted, droppedAt),
+    (_, process) => findHoldBacksAt(index, process, isIncluded, droppedAt),
   );
 }
 
-function holdBacksAt(
+function findHoldBacksAt(
   index: EventIndex,
   process: number,
-  isWanted: (message: number) => boolean,
+  isIncluded: (message: number) => boolean,
   droppedAt: (arrival: number) => number,
 ): HoldBackLane {
-  const held: HoldBack[] = [];
+  const entries: HoldBack[] = [];
   /** By event: the rows that become free at that event. */
   const rowsFreedAt = new Map<number, number[]>();
-  const free: number[] = [];
+  const freeRows: number[] = [];
   let rows = 0;
   for (const e of index.lane(process)) {
-    for (const row of rowsFreedAt.get(e) ?? []) insertSorted(free, row);
-    if (!isWanted(index.messageOf[e]!) || !isHeldBack(index, e)) continue;
+    for (const row of rowsFreedAt.get(e) ?? []) insertSorted(freeRows, row);
+    if (!isIncluded(index.messageOf[e]!) || !isHeldBack(index, e)) continue;
     const to = index.deliveryOf[e]!;
-    const taken = free.shift() ?? rows++;
-    const dropped = to === NONE ? droppedAt(e) : NONE;
-    const end = to === NONE ? dropped : to;
-    if (end !== NONE) rowsFreedAt.set(end, [...rowsFreedAt.get(end) ?? [], taken]);
-    held.push({ message: index.messageOf[e]!, from: e, to, droppedAt: dropped, row: taken });
+    const row = freeRows.shift() ?? rows++;
+    const dropEvent = to === NONE ? droppedAt(e) : NONE;
+    const end = to === NONE ? dropEvent : to;
+    if (end !== NONE) rowsFreedAt.set(end, [...rowsFreedAt.get(end) ?? [], row]);
+    entries.push({ message: index.messageOf[e]!, from: e, to, droppedAt: dropEvent, row });
   }
-  return { holdBacks: held, rows };
+  return { holdBacks: entries, rows };
 }
 
 /** Whether the message that arrived or was multicast with this event had to wait. */
@@ -91,9 +91,9 @@ function isHeldBack(index: EventIndex, event: number): boolean {
  */
 function isWaiting(index: EventIndex, event: number): boolean {
   const { process, kind } = index.columns;
-  return index.eventsOf(index.messageOf[event]!).every((other) =>
-    process[other] !== process[event] || other === event ||
-    (kind[other] !== DELIVER && other > event)
+  return index.eventsOf(index.messageOf[event]!).every((otherEvent) =>
+    process[otherEvent] !== process[event] || otherEvent === event ||
+    (kind[otherEvent] !== DELIVER && otherEvent > event)
   );
 }
 
@@ -101,14 +101,14 @@ function isWaiting(index: EventIndex, event: number): boolean {
 export function queueLengths(index: EventIndex, process: number, lane: HoldBackLane): Uint32Array {
   const events = index.lane(process);
   const lengths = new Uint32Array(events.length);
-  const steps = new Int32Array(events.length + 1);
+  const deltas = new Int32Array(events.length + 1);
   for (const { from, to, droppedAt } of lane.holdBacks) {
-    steps[index.rankOf[from]!]!++;
+    deltas[index.rankOf[from]!]!++;
     const end = to === NONE ? droppedAt : to;
-    if (end !== NONE) steps[index.rankOf[end]!]!--;
+    if (end !== NONE) deltas[index.rankOf[end]!]!--;
   }
   let length = 0;
-  for (let rank = 0; rank < events.length; rank++) lengths[rank] = length += steps[rank]!;
+  for (let rank = 0; rank < events.length; rank++) lengths[rank] = length += deltas[rank]!;
   return lengths;
 }
 
@@ -125,13 +125,13 @@ export function endOfWait(
   return crash === undefined ? axis.end : axis.positionAt(crash.from);
 }
 
-function insertSorted(numbers: number[], added: number): void {
+function insertSorted(numbers: number[], value: number): void {
   let low = 0;
   let high = numbers.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (numbers[middle]! < added) low = middle + 1;
+    if (numbers[middle]! < value) low = middle + 1;
     else high = middle;
   }
-  numbers.splice(low, 0, added);
+  numbers.splice(low, 0, value);
 }

@@ -19,8 +19,8 @@ const AXIS_PX = 48;
 export const FAULT_ROW_PX = 17;
 /** The target height of all lanes together, and limits for the distance between them. */
 const TARGET_HEIGHT_PX = 468;
-const GAP_MIN_PX = 18;
-const GAP_MAX_PX = 130;
+const MIN_GAP_PX = 18;
+const MAX_GAP_PX = 130;
 /** The space below the last lane for its region and labels. */
 const FOOTER_PX = 44;
 
@@ -32,49 +32,48 @@ const FOOTER_PX = 44;
  */
 export function layOutLanes(
   processes: number,
-  shown: readonly number[],
+  shownProcesses: readonly number[],
   { faultRows, hasBars, height = TARGET_HEIGHT_PX }: {
     readonly faultRows: number;
     readonly hasBars: boolean;
     readonly height?: number | undefined;
   },
 ): LaneLayout {
-  const wanted = height / Math.max(1, shown.length);
-  const gap = Math.round(Math.min(GAP_MAX_PX, Math.max(GAP_MIN_PX, wanted)));
+  const idealGap = height / Math.max(1, shownProcesses.length);
+  const gap = Math.round(Math.min(MAX_GAP_PX, Math.max(MIN_GAP_PX, idealGap)));
   const top = AXIS_PX + faultRows * FAULT_ROW_PX;
-  const yOf = new Float64Array(processes).fill(NaN);
-  shown.forEach((process, i) => yOf[process] = top + i * gap + 0.5);
+  const yByProcess = new Float64Array(processes).fill(NaN);
+  shownProcesses.forEach((process, i) => yByProcess[process] = top + i * gap + 0.5);
   const barSpace = Math.max(6, gap * 0.64);
   const footer = hasBars ? Math.max(FOOTER_PX, Math.ceil(barSpace)) : FOOTER_PX;
   return {
-    shown,
-    yOf,
+    shown: shownProcesses,
+    yOf: yByProcess,
     gap,
     barSpace,
-    height: top + Math.max(0, shown.length - 1) * gap + footer,
+    height: top + Math.max(0, shownProcesses.length - 1) * gap + footer,
   };
 }
 
-/** A range of pixels. */
 export type Span = readonly [from: number, to: number];
 
 /**
- * Returns the free position nearest to `wanted` and at most `reach` away, or null. The label
- * extends `half` to each side, and must stay at least `apart` from the other labels.
+ * Returns the free position nearest to `preferredX` and at most `maxShift` away, or null. The label
+ * must stay at least `minGap` from the other labels.
  */
 export function findLabelPosition(
-  wanted: number,
-  half: number,
-  taken: readonly Span[],
-  { apart, reach }: { readonly apart: number; readonly reach: number },
+  preferredX: number,
+  halfWidth: number,
+  occupied: readonly Span[],
+  { apart: minGap, reach: maxShift }: { readonly apart: number; readonly reach: number },
 ): number | null {
-  const distance = half + apart;
+  const distance = halfWidth + minGap;
   const isFree = (x: number) =>
-    taken.every(([from, to]) => x <= from - distance || x >= to + distance);
-  if (isFree(wanted)) return wanted;
-  if (reach === 0) return null;
-  const candidates = taken.flatMap(([from, to]) => [from - distance, to + distance]);
-  const offset = (x: number) => Math.abs(x - wanted);
-  return candidates.filter((x) => offset(x) <= reach && isFree(x))
+    occupied.every(([from, to]) => x <= from - distance || x >= to + distance);
+  if (isFree(preferredX)) return preferredX;
+  if (maxShift === 0) return null;
+  const candidates = occupied.flatMap(([from, to]) => [from - distance, to + distance]);
+  const offset = (x: number) => Math.abs(x - preferredX);
+  return candidates.filter((x) => offset(x) <= maxShift && isFree(x))
     .sort((a, b) => offset(a) - offset(b))[0] ?? null;
 }

@@ -38,7 +38,7 @@ export class MessageFilter {
     const ranges = terms.map((term) => {
       const range = parseRange(term, names);
       if (exists(range.sender, range.first, range.last)) return range;
-      throw new RangeError(`There is no message ${term} here`);
+      throw new RangeError(`No such message: ${term}`);
     });
     return new MessageFilter(terms.join(", "), ranges);
   }
@@ -81,28 +81,28 @@ function bySenderAndSeq(
 
 function parseRange(term: string, names: readonly string[]): MessageRange {
   const colon = term.lastIndexOf(":");
-  const whole = findSender(term, names);
-  if (whole >= 0) return { sender: whole, first: 0, last: Infinity };
-  if (colon < 0) throw new RangeError(`There is no process ${term}`);
+  const bareSender = findSender(term, names);
+  if (bareSender >= 0) return { sender: bareSender, first: 0, last: Infinity };
+  if (colon < 0) throw new RangeError(`No such process: ${term}`);
   const sender = findSender(term.slice(0, colon), names);
   if (sender < 0 && colon > 0) {
-    throw new RangeError(`There is no process ${term.slice(0, colon)}`);
+    throw new RangeError(`No such process: ${term.slice(0, colon)}`);
   }
   const match = /^(\d+)(?:-(\d+))?$/.exec(term.slice(colon + 1));
   if (match === null || sender < 0) {
-    throw new RangeError(`${term} is not a message: write 2:17, 2:10-20 or 2`);
+    throw new RangeError(`Invalid message ${term}: expected 2:17, 2:10-20 or 2`);
   }
   const first = Number(match[1]);
   const last = match[2] === undefined ? first : Number(match[2]);
-  if (last < first) throw new RangeError(`${term} ends before it begins`);
+  if (last < first) throw new RangeError(`Invalid range ${term}: the end is before the start`);
   return { sender, first, last };
 }
 
 function findSender(term: string, names: readonly string[]): number {
-  const named = names.indexOf(term);
-  if (named >= 0) return named;
+  const indexByName = names.indexOf(term);
+  if (indexByName >= 0) return indexByName;
   const number = /^p?(\d+)$/.exec(term)?.[1];
   if (number === undefined) return -1;
-  const numbered = names.indexOf(number);
-  return numbered >= 0 ? numbered : Number(number) < names.length ? Number(number) : -1;
+  const indexByNumber = names.indexOf(number);
+  return indexByNumber >= 0 ? indexByNumber : Number(number) < names.length ? Number(number) : -1;
 }

@@ -18,7 +18,7 @@ export interface Scene extends EventContext {
   readonly axes: Readonly<Record<AxisKind, Axis | null>>;
   /** The events that are shown, in order. */
   readonly shown: Int32Array;
-  /** Whether the diagram opens at a membership change, unless a promised property was violated. */
+  /** Whether the diagram opens at a membership change, unless a required property was violated. */
   readonly opensAtViewChange: boolean;
   /** The violation at which the diagram opens; null to open at the start. */
   readonly opening: ViolationEvent | null;
@@ -57,7 +57,7 @@ export function createScene(report: OrderReport, events: EventColumns): Scene {
     names,
     sharesClock,
     extent,
-    unlogged: UNLOGGED.get(report.event.order) ?? null,
+    unlogged: UNLOGGED_CAUSES.get(report.event.order) ?? null,
     axes: { order: orderAxis(index, isVisible, stallGaps(group)), time },
     shown: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
     opensAtViewChange,
@@ -88,15 +88,15 @@ export function filterScene(scene: Scene, isShown: (event: number) => boolean): 
 }
 
 function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
-  const pauses = group?.views.map(({ pause }) => pause) ?? [];
-  return new Map(pauses.filter((event) => event !== NONE).map((e) => [e, STALL_COLUMNS]));
+  const stallEvents = group?.views.map(({ pause }) => pause) ?? [];
+  return new Map(stallEvents.filter((event) => event !== NONE).map((e) => [e, STALL_COLUMNS]));
 }
 
 /**
- * The other causes of deliveries in each order, which logs don't record. A vector clock travels
- * ahead of its message.
+ * For each order, the causes of deliveries that logs don't record. Causal order has none, because a
+ * vector clock travels with its message.
  */
-const UNLOGGED: ReadonlyMap<string, string> = new Map([
+const UNLOGGED_CAUSES: ReadonlyMap<string, string> = new Map([
   ["lamport", "the acknowledgements and clocks"],
   ["sequencer", "the sequencer's numbers"],
 ]);
@@ -120,26 +120,26 @@ function findTraced(index: EventIndex, flights: readonly FlightLine[]): Uint8Arr
 
 /** A message that a process hasn't received yet. */
 export interface MessageInTransit {
-  /** The multicast event. */
   readonly from: number;
-  /** The receiving process. */
   readonly to: number;
 }
 
 /** Finds the messages in transit to the processes that report all of their events. */
 export function messagesInTransit(
   index: EventIndex,
-  reportsAll: (process: number) => boolean,
+  reportsAllEvents: (process: number) => boolean,
 ): MessageInTransit[] {
   const { columns: { process }, processes, messages } = index;
-  const receivers = Array.from({ length: processes }, (_, each) => each).filter(reportsAll);
-  const latest = new Int32Array(processes).fill(NONE);
+  const receivers = Array.from({ length: processes }, (_, receiver) => receiver).filter(
+    reportsAllEvents,
+  );
+  const lastMessageSeen = new Int32Array(processes).fill(NONE);
   const inTransit: MessageInTransit[] = [];
   for (let message = 0; message < messages; message++) {
     const from = index.multicastOf(message);
     if (from === NONE) continue;
-    for (const event of index.eventsOf(message)) latest[process[event]!] = message;
-    for (const to of receivers) if (latest[to] !== message) inTransit.push({ from, to });
+    for (const event of index.eventsOf(message)) lastMessageSeen[process[event]!] = message;
+    for (const to of receivers) if (lastMessageSeen[to] !== message) inTransit.push({ from, to });
   }
   return inTransit;
 }

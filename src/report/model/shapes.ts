@@ -23,28 +23,29 @@ export function processShape(process: number): readonly OutlinePoint[] {
   return SHAPES[process % SHAPES.length]!;
 }
 
-/**
- * Returns the corners in clockwise order. `turn` is a fraction of the angle between two corners.
- */
+/** Returns the corners clockwise. `rotation` is a fraction of the angle between two corners. */
 function polygon(
   corners: number,
-  radiusOf: (corner: number) => number,
-  turn = 0,
+  radiusAt: (corner: number) => number,
+  rotation = 0,
 ): OutlinePoint[] {
   return Array.from({ length: corners }, (_, corner) => {
-    const angle = 2 * Math.PI * (corner + turn) / corners;
-    return [radiusOf(corner) * Math.sin(angle), -radiusOf(corner) * Math.cos(angle)];
+    const angle = 2 * Math.PI * (corner + rotation) / corners;
+    return [radiusAt(corner) * Math.sin(angle), -radiusAt(corner) * Math.cos(angle)];
   });
 }
 
 function cross(angle: number): OutlinePoint[] {
-  const long = 1.35;
-  const short = 0.42;
-  const arm: readonly OutlinePoint[] = [[-short, -long], [short, -long], [short, -short]];
+  const armLength = 1.35;
+  const armHalfWidth = 0.42;
+  const arm: readonly OutlinePoint[] = [[-armHalfWidth, -armLength], [armHalfWidth, -armLength], [
+    armHalfWidth,
+    -armHalfWidth,
+  ]];
   return [0, 1, 2, 3].flatMap((quarter) => {
-    const turn = angle + quarter * Math.PI / 2;
-    const sin = Math.sin(turn);
-    const cos = Math.cos(turn);
+    const armAngle = angle + quarter * Math.PI / 2;
+    const sin = Math.sin(armAngle);
+    const cos = Math.cos(armAngle);
     return arm.map(([x, y]): OutlinePoint => [x * cos - y * sin, x * sin + y * cos]);
   });
 }

@@ -16,23 +16,23 @@ import { violationsAt } from "./violation_events.ts";
 const INITIAL_EVENTS = 300;
 const EVENT_PX = 3.4;
 /** The minimum number of events shown initially, on the narrowest screen. */
-const INITIAL_EVENTS_MIN = 40;
-/** The minimum width of the window, in steps and in milliseconds. */
-const SPAN_MIN: Readonly<Record<AxisKind, number>> = { order: 8, time: 0.5 };
+const MIN_INITIAL_EVENTS = 40;
+/** The minimum width of the window, in columns or in milliseconds. */
+const MIN_SPAN: Readonly<Record<AxisKind, number>> = { order: 8, time: 0.5 };
 /** The margin at both ends, as a fraction of the initial window. */
 const PADDING = 0.015;
 /** The margin on both sides of a violation's events, as a fraction of the window. */
 const VIOLATION_MARGIN = 0.08;
 /** The minimum distance between a violation's events on one lane, so that both are visible. */
-const APART_PX = 12;
+const MIN_SEPARATION_PX = 12;
 /** A window this many times wider than the initial one is narrowed to reveal an event. */
 const WIDE_FACTOR = 4;
 
-/** All positions refer to the window's current axis. */
+/** The viewport of a diagram. All positions refer to the current axis. */
 export class TimeWindow {
   #scene: Scene;
-  #kind: AxisKind;
-  #whole: Viewport = { start: 0, end: 1 };
+  #axisKind: AxisKind;
+  #fullRange: Viewport = { start: 0, end: 1 };
   #viewport: Viewport = { start: 0, end: 1 };
   /** Whether to keep showing the whole run as it grows. */
   #showsAll = false;
@@ -42,20 +42,20 @@ export class TimeWindow {
   constructor(scene: Scene, width: () => number, kind: AxisKind = "order") {
     this.#scene = scene;
     this.#width = width;
-    this.#kind = scene.axes[kind] === null ? "order" : kind;
-    const opening = scene.opening?.event ?? NONE;
-    this.#measure();
-    this.#viewport = this.#around(opening);
-    this.#widen(opening);
+    this.#axisKind = scene.axes[kind] === null ? "order" : kind;
+    const initialEvent = scene.opening?.event ?? NONE;
+    this.#updateFullRange();
+    this.#viewport = this.#viewportAround(initialEvent);
+    this.#widenToViolations(initialEvent);
   }
 
   get axis(): Axis {
-    return this.#scene.axes[this.#kind] ?? this.#scene.axes.order!;
+    return this.#scene.axes[this.#axisKind] ?? this.#scene.axes.order!;
   }
 
   /** The whole run, with a margin at both ends. */
   get whole(): Viewport {
-    return this.#whole;
+    return this.#fullRange;
   }
 
   get viewport(): Viewport {
@@ -68,15 +68,15 @@ export class TimeWindow {
    */
   grow(scene: Scene): void {
     const { start, end } = this.#viewport;
-    const follows = end >= this.#whole.end;
-    const showedAll = follows && start <= this.#whole.start;
+    const isFollowing = end >= this.#fullRange.end;
+    const showedAll = isFollowing && start <= this.#fullRange.start;
     this.#scene = scene;
-    if (scene.axes[this.#kind] === null) this.#kind = "order";
-    this.#measure();
+    if (scene.axes[this.#axisKind] === null) this.#axisKind = "order";
+    this.#updateFullRange();
     if (this.#showsAll) this.showAll();
-    else if (showedAll) this.#viewport = this.#around(scene.index.length - 1);
-    else if (follows) {
-      this.setViewport({ start: this.#whole.end - (end - start), end: this.#whole.end });
+    else if (showedAll) this.#viewport = this.#viewportAround(scene.index.length - 1);
+    else if (isFollowing) {
+      this.setViewport({ start: this.#fullRange.end - (end - start), end: this.#fullRange.end });
     } else this.setViewport({ start, end });
   }
 
@@ -84,10 +84,10 @@ export class TimeWindow {
   refilter(scene: Scene): void {
     const middle = (this.edge("first") + this.edge("last")) >> 1;
     this.#scene = scene;
-    if (this.#kind === "time") return;
-    this.#measure();
+    if (this.#axisKind === "time") return;
+    this.#updateFullRange();
     if (this.#showsAll) this.showAll();
-    else this.#viewport = this.#around(middle);
+    else this.#viewport = this.#viewportAround(middle);
   }
 
   /**
@@ -95,12 +95,12 @@ export class TimeWindow {
    * (unless it is -1).
    */
   setAxis(kind: AxisKind, event: number): void {
-    if (this.#scene.axes[kind] === null || kind === this.#kind) return;
+    if (this.#scene.axes[kind] === null || kind === this.#axisKind) return;
     const first = this.edge("first");
     const last = this.edge("last");
-    this.#kind = kind;
-    this.#measure();
-    this.#viewport = this.#between(first, last);
+    this.#axisKind = kind;
+    this.#updateFullRange();
+    this.#viewport = this.#viewportBetween(first, last);
     if (event !== NONE) {
       this.setViewport(revealPosition(this.#viewport, this.axis.positions[event]!));
     }
@@ -109,12 +109,12 @@ export class TimeWindow {
   /** Moves the window, within the limits of the run. */
   setViewport(viewport: Viewport): void {
     this.#showsAll = false;
-    this.#viewport = clampViewport(this.#whole, viewport, SPAN_MIN[this.#kind]);
+    this.#viewport = clampViewport(this.#fullRange, viewport, MIN_SPAN[this.#axisKind]);
   }
 
   /** Shows the whole run, and keeps doing so as it grows. */
   showAll(): void {
-    this.setViewport(this.#whole);
+    this.setViewport(this.#fullRange);
     this.#showsAll = true;
   }
 
@@ -147,7 +147,7 @@ export class TimeWindow {
   /** Moves to the start or the end of the run. */
   goTo(end: "first" | "last"): void {
     const span = this.#viewport.end - this.#viewport.start;
-    const { start: first, end: last } = this.#whole;
+    const { start: first, end: last } = this.#fullRange;
     this.setViewport(
       end === "first" ? { start: first, end: first + span } : { start: last - span, end: last },
     );
@@ -161,10 +161,12 @@ export class TimeWindow {
 
   /** Moves to an event, and zooms in if necessary to distinguish it from others. */
   reveal(event: number): void {
-    const near = this.#around(event);
+    const nearViewport = this.#viewportAround(event);
     const { start, end } = this.#viewport;
-    const isWide = end - start > WIDE_FACTOR * (near.end - near.start);
-    this.setViewport(isWide ? near : revealPosition(this.#viewport, this.axis.positions[event]!));
+    const isWide = end - start > WIDE_FACTOR * (nearViewport.end - nearViewport.start);
+    this.setViewport(
+      isWide ? nearViewport : revealPosition(this.#viewport, this.axis.positions[event]!),
+    );
   }
 
   /**
@@ -173,10 +175,10 @@ export class TimeWindow {
    */
   revealViolation(event: number): void {
     this.reveal(event);
-    this.#widen(event);
-    if (this.#kind === "order" || !this.#hasOverlap(event)) return;
+    this.#widenToViolations(event);
+    if (this.#axisKind === "order" || !this.#hasOverlap(event)) return;
     this.setAxis("order", event);
-    this.#widen(event);
+    this.#widenToViolations(event);
   }
 
   /**
@@ -189,9 +191,9 @@ export class TimeWindow {
   }
 
   /** Widens the window until it contains all events of the violations at this event. */
-  #widen(event: number): void {
+  #widenToViolations(event: number): void {
     const positions = violationsAt(this.#scene.violations, event).flat()
-      .map((each) => this.axis.positions[each]!);
+      .map((violationEvent) => this.axis.positions[violationEvent]!);
     const { start, end } = this.#viewport;
     const margin = VIOLATION_MARGIN * (end - start);
     const first = Math.min(...positions) - margin;
@@ -206,48 +208,53 @@ export class TimeWindow {
   #hasOverlap(event: number): boolean {
     const { violations, index: { columns: { process } } } = this.#scene;
     const { start, end } = this.#viewport;
-    const apart = APART_PX / this.#width() * (end - start);
+    const minSeparation = MIN_SEPARATION_PX / this.#width() * (end - start);
     const { positions } = this.axis;
-    return violationsAt(violations, event).some((all) =>
-      all.some((a) =>
-        all.some((b) => a < b && process[a] === process[b] && positions[b]! - positions[a]! < apart)
+    return violationsAt(violations, event).some((events) =>
+      events.some((a) =>
+        events.some((b) =>
+          a < b && process[a] === process[b] && positions[b]! - positions[a]! < minSeparation
+        )
       )
     );
   }
 
-  #measure(): void {
+  #updateFullRange(): void {
     const { start, end } = this.axis;
-    const minSpan = SPAN_MIN[this.#kind];
+    const minSpan = MIN_SPAN[this.#axisKind];
     const span = Math.max(end - start, minSpan);
     const fraction = Math.min(1, INITIAL_EVENTS / Math.max(1, this.#scene.shown.length));
     const padding = Math.max(span * fraction * PADDING, minSpan / 8);
-    this.#whole = { start: start - padding, end: start + span + padding };
+    this.#fullRange = { start: start - padding, end: start + span + padding };
   }
 
   /** Returns a window of the initial size around an event. */
-  #around(event: number): Viewport {
+  #viewportAround(event: number): Viewport {
     const { shown } = this.#scene;
-    const { length } = shown;
-    if (length === 0) return this.#whole;
-    const padding = Math.max(INITIAL_EVENTS_MIN, Math.round(this.#width() / EVENT_PX));
+    const shownCount = shown.length;
+    if (shownCount === 0) return this.#fullRange;
+    const padding = Math.max(MIN_INITIAL_EVENTS, Math.round(this.#width() / EVENT_PX));
     const count = Math.min(INITIAL_EVENTS, padding);
     const rank = upperBound(shown, event) - 1;
-    const first = Math.max(0, Math.min(rank - (count >> 1), length - count));
-    const window = this.#between(shown[first]!, shown[Math.min(length, first + count) - 1]!);
+    const first = Math.max(0, Math.min(rank - (count >> 1), shownCount - count));
+    const window = this.#viewportBetween(
+      shown[first]!,
+      shown[Math.min(shownCount, first + count) - 1]!,
+    );
     if (event === NONE) return window;
     return this.#clamp(revealPosition(window, this.axis.positions[event]!));
   }
 
   /** Returns a window from one event to another. */
-  #between(first: number, last: number): Viewport {
+  #viewportBetween(first: number, last: number): Viewport {
     const { positions } = this.axis;
     const padding = (positions[last]! - positions[first]!) * PADDING;
-    const start = first === 0 ? this.#whole.start : positions[first]! - padding;
-    const end = last === positions.length - 1 ? this.#whole.end : positions[last]! + padding;
+    const start = first === 0 ? this.#fullRange.start : positions[first]! - padding;
+    const end = last === positions.length - 1 ? this.#fullRange.end : positions[last]! + padding;
     return this.#clamp({ start, end });
   }
 
   #clamp(viewport: Viewport): Viewport {
-    return clampViewport(this.#whole, viewport, SPAN_MIN[this.#kind]);
+    return clampViewport(this.#fullRange, viewport, MIN_SPAN[this.#axisKind]);
   }
 }

@@ -6,7 +6,7 @@ import type { ReportedView, ViewStart } from "../report_data.ts";
 import { formatMillis } from "./event_text.ts";
 
 /** The verb for each reason for leaving, in the singular and the plural. */
-const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural: string]>> = {
+const DEPARTURE_VERBS: Readonly<Record<Departure, readonly [singular: string, plural: string]>> = {
   left: ["left", "left"],
   ended: ["crashed", "crashed"],
   silent: ["was silent", "were silent"],
@@ -20,16 +20,21 @@ export function describeChanges(
 ): string[] {
   const isRejoining = (process: number) =>
     views.some((view) => view.number < number && view.members.includes(process));
-  const list = (processes: readonly number[], [one, several]: readonly [string, string]) =>
+  const describeGroup = (
+    processes: readonly number[],
+    [singularVerb, pluralVerb]: readonly [string, string],
+  ) =>
     `${joinWithAnd(processes.map((process) => processName(names, process)))} ${
-      processes.length === 1 ? one : several
+      processes.length === 1 ? singularVerb : pluralVerb
     }`;
   return [
     ...Map.groupBy(left, ({ why }) => why).entries()
-      .map(([why, all]) => list(all.map(({ process }) => process), DEPARTURES[why])),
+      .map(([why, group]) =>
+        describeGroup(group.map(({ process }) => process), DEPARTURE_VERBS[why])
+      ),
     ...Map.groupBy(joined, isRejoining).entries()
-      .map(([rejoined, all]) =>
-        list(all, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
+      .map(([rejoined, group]) =>
+        describeGroup(group, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
       ),
   ];
 }
@@ -74,17 +79,19 @@ export function describeStart(
 ): string {
   const name = processName(names, process);
   if (isJoiner) {
-    const state = restored === 0
+    const transferText = restored === 0
       ? "had missed nothing"
       : `recovered ${plural(restored, "missed delivery", "missed deliveries")} by state transfer`;
-    return `${name} joined in view ${view.number}, and ${state}`;
+    return `${name} joined in view ${view.number}, and ${transferText}`;
   }
   const changes = describeChanges(view, views, names);
-  const waited = waiting === 0
+  const waitText = waiting === 0
     ? "no message waited for it"
     : `${plural(waiting, "message")} waited for it, for up to ${formatMillis(longestMs)}`;
   return `${name} stalled for ${formatMillis(at - since)} before view ` +
-    `${view.number}${changes.length === 0 ? "" : `, because ${changes.join(" and ")}`}; ${waited}`;
+    `${view.number}${
+      changes.length === 0 ? "" : `, because ${changes.join(" and ")}`
+    }; ${waitText}`;
 }
 
 /** The longest stall before a view, and the messages that it delayed. */

@@ -1,7 +1,7 @@
 /** The visible part of an axis. */
 
 /** The tolerance for rounding errors, as a fraction of the window. */
-const ROUNDING = 1e-9;
+const TOLERANCE = 1e-9;
 
 /** A range of positions on an axis. */
 export interface Viewport {
@@ -10,26 +10,32 @@ export interface Viewport {
 }
 
 /**
- * Moves and resizes a window so that it lies within `whole` and is at least `minSpan` wide. A
+ * Moves and resizes a window so that it lies within `fullRange` and is at least `minSpan` wide. A
  * window that touches an end snaps to it.
  */
 export function clampViewport(
-  whole: Viewport,
+  fullRange: Viewport,
   { start, end }: Viewport,
   minSpan: number,
 ): Viewport {
   const span = Math.max(minSpan, end - start);
-  if (span >= whole.end - whole.start) return { start: whole.start, end: whole.end };
+  if (span >= fullRange.end - fullRange.start) {
+    return { start: fullRange.start, end: fullRange.end };
+  }
   const first = (start + end - span) / 2;
-  const rounding = span * ROUNDING;
-  if (first <= whole.start + rounding) return { start: whole.start, end: whole.start + span };
-  if (first + span >= whole.end - rounding) return { start: whole.end - span, end: whole.end };
+  const tolerance = span * TOLERANCE;
+  if (first <= fullRange.start + tolerance) {
+    return { start: fullRange.start, end: fullRange.start + span };
+  }
+  if (first + span >= fullRange.end - tolerance) {
+    return { start: fullRange.end - span, end: fullRange.end };
+  }
   return { start: first, end: first + span };
 }
 
-/** Returns a window `factor` times as wide, in which `fixed` keeps its screen position. */
-export function zoomViewport({ start, end }: Viewport, factor: number, fixed: number): Viewport {
-  return { start: fixed - (fixed - start) * factor, end: fixed + (end - fixed) * factor };
+/** Returns a window `factor` times as wide, in which `anchor` keeps its screen position. */
+export function zoomViewport({ start, end }: Viewport, factor: number, anchor: number): Viewport {
+  return { start: anchor - (anchor - start) * factor, end: anchor + (end - anchor) * factor };
 }
 
 /** Returns a window moved by a fraction of its width, to the left if negative. */

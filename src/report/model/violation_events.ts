@@ -26,20 +26,20 @@ export function eventOfSighting(
  */
 export function eventOfVerdict(index: EventIndex, verdict: ReportedVerdict): number {
   const { property, sightings } = verdict;
-  const delivered = sightings.map((sighting) => eventOfSighting(index, property, sighting));
-  return delivered.find((event) => event !== NONE) ?? markedEvents(index, verdict)[0] ?? NONE;
+  const deliveries = sightings.map((sighting) => eventOfSighting(index, property, sighting));
+  return deliveries.find((event) => event !== NONE) ?? findMarkedEvents(index, verdict)[0] ?? NONE;
 }
 
 /**
  * Returns the events of a violation. A missing delivery is represented by the message's last event
  * at that process, or else by its multicast.
  */
-function markedEvents(index: EventIndex, { property, sightings }: ReportedVerdict): number[] {
+function findMarkedEvents(index: EventIndex, { property, sightings }: ReportedVerdict): number[] {
   return sightings.map((sighting) => {
     if (sighting.position >= 0) return eventOfSighting(index, property, sighting);
     const message = findMessage(index, sighting.message);
     if (message < 0) return NONE;
-    return lastAt(index, message, sighting.process) ?? index.multicastOf(message);
+    return lastEventAt(index, message, sighting.process) ?? index.multicastOf(message);
   }).filter((event) => event !== NONE);
 }
 
@@ -50,7 +50,7 @@ export interface ViolationEvent {
 }
 
 /**
- * Returns the violation at which a diagram opens: the earliest one of a checked property, or else
+ * Returns the violation at which a diagram opens: the earliest one of a required property, or else
  * of any property. Returns null if there is none.
  */
 export function openingViolation(
@@ -70,14 +70,16 @@ export function violationEvents(
   verdicts: readonly ReportedVerdict[],
 ): ViolationEvent[] {
   return verdicts.filter(({ outcome }) => outcome === "violated").flatMap((verdict) =>
-    markedEvents(index, verdict).map((event) => ({ event, verdict }))
+    findMarkedEvents(index, verdict).map((event) => ({ event, verdict }))
   );
 }
 
 /** Returns the events of each violation that includes the given event. */
 export function violationsAt(violations: readonly ViolationEvent[], event: number): number[][] {
-  return violations.filter((each) => each.event === event).map(({ verdict }) =>
-    violations.filter((each) => each.verdict === verdict).map((each) => each.event)
+  return violations.filter((violation) => violation.event === event).map(({ verdict }) =>
+    violations.filter((violation) => violation.verdict === verdict).map((violation) =>
+      violation.event
+    )
   );
 }
 
@@ -92,12 +94,14 @@ export function relatedEvents(
   event: number,
 ): ReadonlySet<number> {
   const marked = violationsAt(violations, event).flat();
-  const messages = [...new Set(marked.map((each) => index.messageOf[each]!))];
+  const messages = [...new Set(marked.map((markedEvent) => index.messageOf[markedEvent]!))];
   const multicasts = messages.map((message) => index.multicastOf(message));
   const earlierDeliveries = multicasts.flatMap((multicast) =>
     messages.map((message) => deliveryBefore(index, message, multicast))
   );
-  const arrivals = [...marked, ...earlierDeliveries].map((each) => index.arrivalOf[each] ?? NONE);
+  const arrivals = [...marked, ...earlierDeliveries].map((markedEvent) =>
+    index.arrivalOf[markedEvent] ?? NONE
+  );
   const related = new Set([...marked, ...multicasts, ...earlierDeliveries, ...arrivals]);
   related.delete(NONE);
   return related;
@@ -112,7 +116,7 @@ function deliveryBefore(index: EventIndex, message: number, multicast: number): 
   ) ?? NONE;
 }
 
-function lastAt(index: EventIndex, message: number, process: number): number | undefined {
+function lastEventAt(index: EventIndex, message: number, process: number): number | undefined {
   return index.eventsOf(message).findLast((event) => index.columns.process[event] === process);
 }
 

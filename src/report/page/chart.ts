@@ -20,9 +20,9 @@ const RING_PX = 8;
 function drawCursor(plot: Element, cursor: ChartCursor | null): void {
   plot.querySelector(".present")?.remove();
   if (cursor === null || !("scale" in plot)) return;
-  const scaleOf = (name: "x" | "y") => (plot as unknown as Plot).scale(name)!;
-  const x = scaleOf("x");
-  const y = scaleOf("y");
+  const getScale = (name: "x" | "y") => (plot as unknown as Plot).scale(name)!;
+  const x = getScale("x");
+  const y = getScale("y");
   const [from, to] = x.domain as [number, number];
   if (cursor.x < from || cursor.x > to) return;
   const at = x.apply(cursor.x);
@@ -79,11 +79,11 @@ export interface Chart {
   setCursor(cursor: ChartCursor | null): void;
 }
 
-const WIDTH_MIN = 280;
+const MIN_WIDTH_PX = 280;
 
 /** Creates a chart, which is drawn once it is in the document. */
 export function createChart(options: ChartOptions): Chart {
-  const { title, description, draw, widthMin = WIDTH_MIN } = options;
+  const { title, description, draw, widthMin: minWidth = MIN_WIDTH_PX } = options;
   const role = options.isInteractive ? "group" : "img";
   const plot = h("div", { class: "plot scroll", role, "aria-label": `${title}. ${description}` });
   const element = h(
@@ -99,8 +99,8 @@ export function createChart(options: ChartOptions): Chart {
   let currentCursor: ChartCursor | null = null;
   const setCursor = (cursor: ChartCursor | null) => {
     currentCursor = cursor;
-    const drawn = plot.firstElementChild;
-    if (drawn !== null) drawCursor(drawn, currentCursor);
+    const plotElement = plot.firstElementChild;
+    if (plotElement !== null) drawCursor(plotElement, currentCursor);
   };
   const redraw = () => {
     if (width === 0) return;
@@ -108,7 +108,7 @@ export function createChart(options: ChartOptions): Chart {
     setCursor(currentCursor);
   };
   new ResizeObserver(() => {
-    const newWidth = Math.max(widthMin, Math.floor(plot.clientWidth));
+    const newWidth = Math.max(minWidth, Math.floor(plot.clientWidth));
     if (plot.clientWidth === 0 || newWidth === width) return;
     width = newWidth;
     redraw();
@@ -145,10 +145,14 @@ export function dataTable(
   header: readonly string[],
   rows: readonly (readonly string[])[],
 ): HTMLTableElement {
-  const isNumeric = header.map((_, column) => rows.every((row) => NUMERIC.test(row[column] ?? "")));
-  const kind = (column: number) => ({ class: isNumeric[column] ? "number" : null });
+  const isNumeric = header.map((_, column) =>
+    rows.every((row) => NUMERIC_CELL.test(row[column] ?? ""))
+  );
+  const cellAttributes = (column: number) => ({ class: isNumeric[column] ? "number" : null });
   const cell = (text: string, column: number) =>
-    column === 0 ? h("th", { scope: "row", ...kind(column) }, text) : h("td", kind(column), text);
+    column === 0
+      ? h("th", { scope: "row", ...cellAttributes(column) }, text)
+      : h("td", cellAttributes(column), text);
   return h(
     "table",
     { class: "data" },
@@ -156,11 +160,15 @@ export function dataTable(
     h(
       "thead",
       {},
-      h("tr", {}, ...header.map((name, i) => h("th", { scope: "col", ...kind(i) }, name))),
+      h(
+        "tr",
+        {},
+        ...header.map((name, i) => h("th", { scope: "col", ...cellAttributes(i) }, name)),
+      ),
     ),
     h("tbody", {}, ...rows.map((row) => h("tr", {}, ...row.map(cell)))),
   );
 }
 
 /** Matches a number with an optional error, unit and check mark, or an empty cell. */
-const NUMERIC = /^[-+–]?[\d.,e-]*( ±\s[\d.]+)?( ?(ms|s|%|B|[kM]B\/s))?( [✓✗?])?$/;
+const NUMERIC_CELL = /^[-+–]?[\d.,e-]*( ±\s[\d.]+)?( ?(ms|s|%|B|[kM]B\/s))?( [✓✗?])?$/;

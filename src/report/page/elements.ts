@@ -27,13 +27,13 @@ function setAttribute(element: HTMLElement, name: string, value: AttributeValue)
   else if (value !== false && value !== null) element.setAttribute(name, String(value));
 }
 
-const SVG = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 
 export function svgElement(
   tag: string,
   attributes: Readonly<Record<string, string | number | boolean>>,
 ): SVGElement {
-  const element = document.createElementNS(SVG, tag) as SVGElement;
+  const element = document.createElementNS(SVG_NAMESPACE, tag) as SVGElement;
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
   return element;
 }
@@ -44,12 +44,12 @@ export function sectionElement(
   title: string,
   ...children: readonly Child[]
 ): HTMLElement {
-  const headline = h("h2", { id: `${id}-headline` }, title);
-  return h("section", { id, "aria-labelledby": headline.id }, headline, ...children);
+  const heading = h("h2", { id: `${id}-headline` }, title);
+  return h("section", { id, "aria-labelledby": heading.id }, heading, ...children);
 }
 
 /** The maximum number of pixels in a canvas. Larger canvases get a lower resolution. */
-const PIXELS_MAX = 12e6;
+const MAX_PIXELS = 12e6;
 
 /**
  * Resizes and clears a canvas. Returns a context that paints in CSS pixels; null if the browser
@@ -60,12 +60,12 @@ export function context2d(
   width: number,
   height: number,
 ): CanvasRenderingContext2D | null {
-  const ratio = Math.min(devicePixelRatio, Math.sqrt(PIXELS_MAX / (width * height)));
-  const columns = Math.ceil(width * ratio);
-  const rows = Math.ceil(height * ratio);
-  if (canvas.width !== columns || canvas.height !== rows) {
-    canvas.width = columns;
-    canvas.height = rows;
+  const ratio = Math.min(devicePixelRatio, Math.sqrt(MAX_PIXELS / (width * height)));
+  const pixelWidth = Math.ceil(width * ratio);
+  const pixelHeight = Math.ceil(height * ratio);
+  if (canvas.width !== pixelWidth || canvas.height !== pixelHeight) {
+    canvas.width = pixelWidth;
+    canvas.height = pixelHeight;
     canvas.style.width = `${width}px`;
     canvas.style.height = `${height}px`;
   }

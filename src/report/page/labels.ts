@@ -24,9 +24,9 @@ export const DASHES: readonly string[] = [
 ];
 
 /** Assigns a name and a style to each run of a report. */
-export function namedOrders(orders: readonly OrderReport[]): NamedOrder[] {
-  const names = orderNames(orders);
-  return orders.map((report, i) => ({
+export function namedOrders(runs: readonly OrderReport[]): NamedOrder[] {
+  const names = orderNames(runs);
+  return runs.map((report, i) => ({
     name: names[i]!,
     report,
     color: `var(--s${i % 8})`,
@@ -47,7 +47,7 @@ export function findCoinciding(curves: readonly (readonly number[])[], width: nu
   const groups: number[][] = [];
   curves.forEach((curve, i) => {
     const group = groups.find((members) =>
-      members.some((other) => coincide(curves[other]!, curve, width))
+      members.some((member) => coincide(curves[member]!, curve, width))
     );
     if (group === undefined) groups.push([i]);
     else group.push(i);
@@ -56,8 +56,8 @@ export function findCoinciding(curves: readonly (readonly number[])[], width: nu
 }
 
 function coincide(a: readonly number[], b: readonly number[], width: number): boolean {
-  const near = a.filter((x, i) => Math.abs(x - b[i]!) <= TOLERANCE * width).length;
-  return near >= COINCIDING_FRACTION * a.length;
+  const closeCount = a.filter((x, i) => Math.abs(x - b[i]!) <= TOLERANCE * width).length;
+  return closeCount >= COINCIDING_FRACTION * a.length;
 }
 
 const ARROW = " → ";
@@ -81,17 +81,21 @@ export function codePointCount(text: string): number {
 }
 
 function shorten(name: string, maxLength: number): string {
-  const all = [...name];
-  if (all.length <= maxLength) return name;
-  const end = Math.floor((maxLength - 1) / 2);
-  return [...all.slice(0, maxLength - 1 - end), "…", ...all.slice(all.length - end)].join("");
+  const codePoints = [...name];
+  if (codePoints.length <= maxLength) return name;
+  const tailLength = Math.floor((maxLength - 1) / 2);
+  return [
+    ...codePoints.slice(0, maxLength - 1 - tailLength),
+    "…",
+    ...codePoints.slice(codePoints.length - tailLength),
+  ].join("");
 }
 
 /** Returns a name for each run: its order, numbered if several runs have the same order. */
-export function orderNames(orders: readonly OrderReport[]): string[] {
-  const names = orders.map(({ event }) => event.order);
+export function orderNames(runs: readonly OrderReport[]): string[] {
+  const names = runs.map(({ event }) => event.order);
   return names.map((name, i) => {
-    const same = names.flatMap((other, at) => other === name ? [at] : []);
-    return same.length === 1 ? name : `${name} (${same.indexOf(i) + 1})`;
+    const sameOrderRuns = names.flatMap((otherName, j) => otherName === name ? [j] : []);
+    return sameOrderRuns.length === 1 ? name : `${name} (${sameOrderRuns.indexOf(i) + 1})`;
   });
 }

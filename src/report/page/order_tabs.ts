@@ -9,26 +9,28 @@ import type { PageContext, Section } from "./section.ts";
  */
 export function withOrderTabs(sections: readonly Section[]): Section {
   return (context) => {
-    const elements = sections.map((section) => section(context)).filter((each) => each !== null);
-    return elements.length === 0 ? null : h("div", {}, orderTabs(context), ...elements);
+    const elements = sections.map((section) => section(context)).filter((element) =>
+      element !== null
+    );
+    return elements.length === 0 ? null : h("div", {}, createOrderTabs(context), ...elements);
   };
 }
 
 /** Creates a tab for each run; null if there is only one run. */
-function orderTabs({ report, selection }: PageContext): HTMLElement | null {
+function createOrderTabs({ report, selection }: PageContext): HTMLElement | null {
   if (report.orders.length < 2) return null;
   const choose = (order: number) => selection.select({ order });
   const tabs = orderNames(report.orders).map((name, order) =>
     h("button", { type: "button", role: "tab", onclick: () => choose(order) }, name)
   );
-  const show = (shown: number) =>
+  const show = (selectedIndex: number) =>
     tabs.forEach((tab, order) => {
-      tab.setAttribute("aria-selected", String(order === shown));
-      tab.tabIndex = order === shown ? 0 : -1;
+      tab.setAttribute("aria-selected", String(order === selectedIndex));
+      tab.tabIndex = order === selectedIndex ? 0 : -1;
     });
-  const press = (event: Event) => {
+  const handleKey = (event: Event) => {
     const { key } = event as KeyboardEvent;
-    const next = neighbour(selection.current.order, tabs.length, key);
+    const next = tabForKey(selection.current.order, tabs.length, key);
     if (next === null) return;
     event.preventDefault();
     choose(next);
@@ -41,7 +43,7 @@ function orderTabs({ report, selection }: PageContext): HTMLElement | null {
     {
       role: "tablist",
       "aria-label": "Order shown in the diagram and the matrix",
-      onkeydown: press,
+      onkeydown: handleKey,
     },
     ...tabs,
   );
@@ -49,7 +51,7 @@ function orderTabs({ report, selection }: PageContext): HTMLElement | null {
 }
 
 /** Returns the tab that a key moves to, or null for other keys. */
-function neighbour(from: number, count: number, key: string): number | null {
+function tabForKey(from: number, count: number, key: string): number | null {
   switch (key) {
     case "ArrowRight":
       return (from + 1) % count;

@@ -28,11 +28,11 @@ export function pageRoot(): HTMLElement {
  *
  * @throws {Error} If a log is corrupt.
  */
-export function loadOrders(orders: readonly OrderReport[]): Promise<LoadedOrder[]> {
-  return Promise.all(orders.map(loadOrder));
+export function loadOrders(reports: readonly OrderReport[]): Promise<LoadedOrder[]> {
+  return Promise.all(reports.map(loadRun));
 }
 
-async function loadOrder(report: OrderReport): Promise<LoadedOrder> {
+async function loadRun(report: OrderReport): Promise<LoadedOrder> {
   const { log, matrix, processes } = report;
   return {
     report,

@@ -1,4 +1,4 @@
-/** The section that says how the report was made, with the command that recreates it. */
+/** The section that describes how the report was made, with the command that recreates it. */
 
 import { type Child, h, sectionElement } from "./elements.ts";
 import type { PageContext } from "./section.ts";
@@ -19,12 +19,12 @@ export function provenanceSection({ report }: PageContext): HTMLElement {
 }
 
 /** Runs of real processes never repeat exactly. */
-const REAL_RUN = /^mpcomm (lab|test|compare --manager)\b/;
+const REAL_RUN_COMMAND = /^mpcomm (lab|test|compare --manager)\b/;
 
 const WRITES_REPORT = /^mpcomm report\b| --report /;
 
-function commandIntro(command: string): string {
-  if (REAL_RUN.test(command)) {
+function describeCommand(command: string): string {
+  if (REAL_RUN_COMMAND.test(command)) {
     return "This command repeats the experiment; no two runs are exactly alike:";
   }
   return WRITES_REPORT.test(command)
@@ -39,7 +39,7 @@ function commandElements(command: string): Child[] {
     status.textContent = await tryCopy(command, code) ? "Copied" : "Selected: press Ctrl+C to copy";
   };
   return [
-    h("p", {}, commandIntro(command)),
+    h("p", {}, describeCommand(command)),
     h(
       "div",
       { class: "command" },
@@ -51,8 +51,8 @@ function commandElements(command: string): Child[] {
 }
 
 /**
- * Copies the text to the clipboard. Some browsers forbid that for local files; then selects the
- * element instead and returns false.
+ * Copies the text to the clipboard. If the browser forbids that, as some do for local files,
+ * selects the element instead and returns false.
  */
 async function tryCopy(text: string, element: HTMLElement): Promise<boolean> {
   try {

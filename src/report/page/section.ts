@@ -51,8 +51,8 @@ export class Selection {
 
   /** Updates the given fields. Selecting another run also clears the event. */
   select(change: Partial<Selected>): void {
-    const isOther = change.order !== undefined && change.order !== this.#selected.order;
-    const event = isOther ? null : this.#selected.event;
+    const isOtherRun = change.order !== undefined && change.order !== this.#selected.order;
+    const event = isOtherRun ? null : this.#selected.event;
     this.#selected = { ...this.#selected, event, reveal: false, ...change };
     for (const listener of this.#listeners) listener(this.#selected);
   }

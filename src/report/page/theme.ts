@@ -8,8 +8,8 @@ type Theme = "light" | "dark";
 const listeners: (() => void)[] = [];
 
 function currentTheme(): Theme {
-  const chosen = document.documentElement.dataset["theme"];
-  if (chosen === "light" || chosen === "dark") return chosen;
+  const override = document.documentElement.dataset["theme"];
+  if (override === "light" || override === "dark") return override;
   return darkModeQuery().matches ? "dark" : "light";
 }
 
@@ -30,7 +30,7 @@ export function processCanvasColor(process: number): string {
 
 /** Creates the button that switches the theme. */
 export function themeButton(): HTMLElement {
-  const button = h("button", { type: "button", class: "theme", onclick: toggle });
+  const button = h("button", { type: "button", class: "theme", onclick: toggleTheme });
   const updateLabel = () => {
     button.textContent = currentTheme() === "dark" ? "Light theme" : "Dark theme";
   };
@@ -40,7 +40,7 @@ export function themeButton(): HTMLElement {
   return button;
 }
 
-function toggle(): void {
+function toggleTheme(): void {
   document.documentElement.dataset["theme"] = currentTheme() === "dark" ? "light" : "dark";
   notifyListeners();
 }

@@ -15,9 +15,9 @@ const IN_FLIGHT_MS = 200;
 /** Suggests why node `to` is missing data that node `from` has had since a given time. */
 export function explainMissing(record: RunRecord, from: number, to: number, since: Millis): string {
   const { plan, traffic } = record;
-  const restarted = explainRestart(record, [to, from], since);
-  if (restarted !== null) return restarted;
-  if (from === to) return "Does it keep what it acknowledges?";
+  const restartAdvice = explainRestart(record, [to, from], since);
+  if (restartAdvice !== null) return restartAdvice;
+  if (from === to) return "Does the program store every write that it acknowledges?";
   const crash = plan.crashes.find(({ process }) => process === from);
   if (crash !== undefined && crashedNodes(record).has(from)) {
     return `n${from} crashed ${
@@ -25,17 +25,18 @@ export function explainMissing(record: RunRecord, from: number, to: number, sinc
     }: do the others forward what they received from it, and ` +
       "does it wait for them where it has to?";
   }
-  const cut = plan.cuts.find((each) =>
-    separates(each, from, to) && each.fromMs - IN_FLIGHT_MS <= since && since <= each.untilMs
+  const cut = plan.cuts.find((candidate) =>
+    separates(candidate, from, to) && candidate.fromMs - IN_FLIGHT_MS <= since &&
+    since <= candidate.untilMs
   );
   const retransmitHint = "is a message retransmitted until it is acknowledged?";
   if (cut !== undefined) {
     const start = seconds(cut.fromMs);
     const end = seconds(cut.untilMs);
-    const alsoLost = traffic.lost === 0
+    const lossNote = traffic.lost === 0
       ? ""
       : `, and the network lost ${plural(traffic.lost, "message")}`;
-    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${alsoLost}: ${retransmitHint}`;
+    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${lossNote}: ${retransmitHint}`;
   }
   const dropped = traffic.lost + traffic.cut;
   if (dropped > 0) return `The network dropped ${plural(dropped, "message")}: ${retransmitHint}`;

@@ -4,7 +4,7 @@
  */
 
 import { briefJson, canonicalJson } from "../../base/json_text.ts";
-import { plural } from "../../base/plural.ts";
+import { formatInteger, plural } from "../../base/plural.ts";
 import type { Millis } from "../../base/process.ts";
 import {
   type Finding,
@@ -46,17 +46,17 @@ function checkUniqueIds(record: RunRecord): Finding[] {
 }
 
 function findDuplicateId(record: RunRecord): Violation | null {
-  const issued = new Map<string, Request>();
+  const requestsById = new Map<string, Request>();
   for (const request of succeeded(record.requests, "generate")) {
     const { id } = request.answer!;
-    const earlier = issued.getOrInsert(canonicalJson(id), request);
+    const earlier = requestsById.getOrInsert(canonicalJson(id), request);
     if (earlier === request) continue;
-    const isSame = earlier.node === request.node;
+    const isSameNode = earlier.node === request.node;
     return {
       sentence:
         `n${earlier.node} gave out the id ${briefJson(id)} ${at(earlier.answeredAt)}, and ` +
-        `n${request.node} gave it out ${isSame ? "again" : "too"} ${at(request.answeredAt)}`,
-      advice: isSame
+        `n${request.node} gave it out ${isSameNode ? "again" : "too"} ${at(request.answeredAt)}`,
+      advice: isSameNode
         ? explainRestart(record, [request.node], earlier.answeredAt)
         : "Each node counts independently: is the node's name part of its ids?",
       requests: [earlier, request],
@@ -78,7 +78,8 @@ export interface Claims {
 }
 
 /**
- * `inconclusive` means that no violation was found, but too little happened to pass the program.
+ * "right" passes and "wrong" fails. "inconclusive" means that no violation was found, but too
+ * little happened to pass the program. These values appear in JSON output.
  */
 export type Verdict = "right" | "wrong" | "inconclusive";
 
@@ -101,9 +102,9 @@ const PROTOCOL = {
 const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
 
 /** If a smaller fraction of the requests succeeds, hardly anything has been tested. */
-const SUCCESS_MIN = 0.1;
+const MIN_SUCCESS_FRACTION = 0.1;
 
-const STILL_CONVERGING =
+const STILL_CONVERGING_ADVICE =
   "Nodes were still changing when that time was over: if they just need more time, raise --settle";
 
 /** Checks a finished test run. */
@@ -123,11 +124,13 @@ export function checkRun(record: RunRecord, claims: Claims): CheckResult {
     verdict: reason === null ? "right" : violated.length > 0 ? "wrong" : "inconclusive",
     findings: permanent === undefined
       ? findings
-      : findings.map((each) =>
-        each.mayResolve ? inconclusive(each, "the run ended before nodes had caught up") : each
+      : findings.map((result) =>
+        result.mayResolve
+          ? inconclusive(result, "the run ended before nodes had caught up")
+          : result
       ),
     reason: reason?.mayResolve && isStillConverging(record)
-      ? { ...reason, advice: STILL_CONVERGING }
+      ? { ...reason, advice: STILL_CONVERGING_ADVICE }
       : reason,
   };
 }
@@ -166,28 +169,30 @@ function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
 
 /** A program that rejects every request never gives a wrong answer, but it must not pass. */
 function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claims): Finding {
-  const share = `${Number((100 * availability).toFixed(3))}%`;
+  const shareText = `${Number((100 * availability).toFixed(3))}%`;
   const property = {
     property: "availability",
     description: availability > 0
-      ? `${share} of the requests to running nodes succeed in time`
+      ? `${shareText} of the requests to running nodes succeed in time`
       : "A tenth of the requests succeed, and some of each type",
   };
-  const down = injectedFaults(record).filter(({ process }) => process !== null);
-  const asked = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
+  const nodeFaults = injectedFaults(record).filter(({ process }) => process !== null);
+  const eligible = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
     !isFinal &&
-    !down.some(({ process, at, end }) =>
+    !nodeFaults.some(({ process, at, end }) =>
       process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
       requestedAt <= (end ?? Infinity)
     )
   );
-  const unsuccessful = asked.filter(({ outcome, requestedAt, answeredAt }) =>
+  const unsuccessful = eligible.filter(({ outcome, requestedAt, answeredAt }) =>
     outcome !== "ok" || answeredAt - requestedAt > timeoutMs
   );
-  if (asked.length - unsuccessful.length < availability * asked.length - 1e-9) {
-    const sentence = `${unsuccessful.length.toLocaleString("en-US")} of ${
-      plural(asked.length, "request")
-    } didn't succeed in time, and ${share} must; the first: ${describeOutcome(unsuccessful[0]!)}`;
+  if (eligible.length - unsuccessful.length < availability * eligible.length - 1e-9) {
+    const sentence = `${formatInteger(unsuccessful.length)} of ${
+      plural(eligible.length, "request")
+    } didn't succeed in time, and ${shareText} must; the first: ${
+      describeOutcome(unsuccessful[0]!)
+    }`;
     return finding(property, { sentence, requests: [unsuccessful[0]!] });
   }
   if (record.requests.every(({ isFinal }) => isFinal)) {
@@ -198,17 +203,19 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
     const sentence = `no ${type} succeeded; the last of ${ofSameType.length}: ${
       describeOutcome(ofSameType.at(-1)!)
     }`;
-    const isRefused = ofSameType.every(({ answer }) => UNSUPPORTED_CODES.includes(answer?.code));
-    if (!isRefused) return inconclusive(property, sentence);
+    const isUnsupported = ofSameType.every(({ answer }) =>
+      UNSUPPORTED_CODES.includes(answer?.code)
+    );
+    if (!isUnsupported) return inconclusive(property, sentence);
     const advice = "Is this the workload that the program was written for?";
     return finding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
   }
-  const successes = asked.filter(({ outcome }) => outcome === "ok").length;
-  if (successes < SUCCESS_MIN * asked.length) {
-    const share = `only ${successes} of ${plural(asked.length, "request")} succeeded`;
+  const successes = eligible.filter(({ outcome }) => outcome === "ok").length;
+  if (successes < MIN_SUCCESS_FRACTION * eligible.length) {
+    const shareText = `only ${successes} of ${plural(eligible.length, "request")} succeeded`;
     return inconclusive(
       property,
-      `${share}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
+      `${shareText}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
     );
   }
   return finding(property, null);
@@ -217,9 +224,9 @@ function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claim
 function describeOutcome(
   { node, body, answer, outcome, requestedAt, answeredAt }: Request,
 ): string {
-  const asked = `n${node} was asked ${briefJson(body)} ${at(requestedAt)}`;
-  if (answer === null) return `${asked}, and never answered`;
-  if (outcome === "ok") return `${asked}, and answered only ${at(answeredAt)}`;
+  const requestText = `n${node} was asked ${briefJson(body)} ${at(requestedAt)}`;
+  if (answer === null) return `${requestText}, and never answered`;
+  if (outcome === "ok") return `${requestText}, and answered only ${at(answeredAt)}`;
   const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
-  return `${asked}, and answered with error ${answer.code}${text}`;
+  return `${requestText}, and answered with error ${answer.code}${text}`;
 }

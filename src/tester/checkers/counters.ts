@@ -69,7 +69,7 @@ function* findWrongSums(
   const required = adds.filter(isRequired);
   const sum = sumBy(required, deltaOf);
   const indeterminate = adds.filter((add) => !isRequired(add)).map(deltaOf);
-  const isPossible = subsetSums(indeterminate);
+  const isPossible = createSubsetSumTest(indeterminate);
   for (const read of finalReads) {
     if (isPossible(valueOf(read) - sum)) continue;
     const detail = indeterminate.length === 0
@@ -97,7 +97,7 @@ function explainWrongSum(
   const onlyGrows = adds.every((add) => deltaOf(add) > 0);
   const mayBeMissing = lost + cut + restarts.length > 0;
   if (onlyGrows ? isTooHigh : duplicated > 0 && !mayBeMissing) return explainDuplicate(record);
-  const part = cuts[0]?.parts.find((each) => !each.includes(node));
+  const part = cuts[0]?.parts.find((side) => !side.includes(node));
   const from = restarts[0]?.process ?? part?.[0] ?? (node + 1) % record.nodes;
   const since = restarts.length > 0 ? 0 : cuts[0]?.fromMs ?? 0;
   if (mayBeMissing || record.traffic.messages === 0) {
@@ -112,25 +112,28 @@ function explainWrongSum(
  * for the lowest possible sum plus i. Equal numbers are taken in bundles of 1, 2, 4, ..., which can
  * make up any count.
  */
-function subsetSums(numbers: readonly number[]): (sum: number) => boolean {
+function createSubsetSumTest(numbers: readonly number[]): (sum: number) => boolean {
   const lowest = sumBy(numbers, (number) => Math.min(0, number));
   let sums = 1n;
   // Omitting a negative number is the same as adding its magnitude to the lowest sum.
   for (const [amount, { length }] of Map.groupBy(numbers, Math.abs)) {
-    for (let left = length, bundle = 1; left > 0; left -= bundle, bundle *= 2) {
-      sums |= sums << BigInt(amount * Math.min(bundle, left));
+    for (let remaining = length, bundle = 1; remaining > 0; remaining -= bundle, bundle *= 2) {
+      sums |= sums << BigInt(amount * Math.min(bundle, remaining));
     }
   }
   return (sum) => sum >= lowest && (sums >> BigInt(sum - lowest) & 1n) === 1n;
 }
 
-function findDifference(record: RunRecord, [one, ...rest]: readonly Request[]): Violation | null {
-  const other = rest.find((read) => valueOf(read) !== valueOf(one!));
-  if (one === undefined || other === undefined) return null;
+function findDifference(
+  record: RunRecord,
+  [firstRead, ...rest]: readonly Request[],
+): Violation | null {
+  const differingRead = rest.find((read) => valueOf(read) !== valueOf(firstRead!));
+  if (firstRead === undefined || differingRead === undefined) return null;
   return {
-    sentence: `${formatRunEnd(record)}, n${one.node} shows ${valueOf(one)}, ` +
-      `and n${other.node} shows ${valueOf(other)}`,
-    requests: [one, other],
+    sentence: `${formatRunEnd(record)}, n${firstRead.node} shows ${valueOf(firstRead)}, ` +
+      `and n${differingRead.node} shows ${valueOf(differingRead)}`,
+    requests: [firstRead, differingRead],
     mayResolve: true,
   };
 }

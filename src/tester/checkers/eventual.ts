@@ -26,22 +26,22 @@ export interface FinalAnswers {
 
 /** Collects the answers to the final requests of a type. */
 export function finalAnswers(record: RunRecord, type: string): FinalAnswers {
-  const asked = new Map<number, Request>();
-  const answered = new Map<number, Request>();
+  const lastRequests = new Map<number, Request>();
+  const lastSuccesses = new Map<number, Request>();
   for (const request of record.requests) {
     if (!request.isFinal || request.body.type !== type) continue;
-    asked.set(request.node, request);
-    if (request.outcome === "ok") answered.set(request.node, request);
+    lastRequests.set(request.node, request);
+    if (request.outcome === "ok") lastSuccesses.set(request.node, request);
   }
-  const latest = allNodes(record).flatMap((node) => answered.get(node) ?? []);
-  const pending = asked.values().find(({ node }) => !answered.has(node));
+  const latest = allNodes(record).flatMap((node) => lastSuccesses.get(node) ?? []);
+  const pending = lastRequests.values().find(({ node }) => !lastSuccesses.has(node));
   if (pending === undefined) return { latest, unanswered: null };
-  const how = pending.answer === null ? "no" : "only an error to a";
+  const answerText = pending.answer === null ? "no" : "only an error to a";
   return {
     latest,
     unanswered: {
-      sentence: `n${pending.node} answered ${how} ${type} ${formatRunEnd(record)}`,
-      advice: "Does it still wait for a message that was lost?",
+      sentence: `n${pending.node} answered ${answerText} ${type} ${formatRunEnd(record)}`,
+      advice: "Is the node still waiting for a message that was lost?",
       requests: [pending],
       mayResolve: true,
     },
@@ -50,7 +50,7 @@ export function finalAnswers(record: RunRecord, type: string): FinalAnswers {
 
 /** Whether a node delivered or returned something new in the last quarter of the settling time. */
 export function isStillConverging({ requests, deliveries, healedAt, endedAt }: RunRecord): boolean {
-  const since = endedAt - (endedAt - healedAt) / 4;
+  const lastQuarterStart = endedAt - (endedAt - healedAt) / 4;
   const seenByNode = new Map<number, Set<string>>();
   for (const { isFinal, node, answer, answeredAt } of requests) {
     if (!isFinal || answer === null) continue;
@@ -60,10 +60,10 @@ export function isStillConverging({ requests, deliveries, healedAt, endedAt }: R
     const text = canonicalJson(
       Array.isArray(content) ? content.map(canonicalJson).sort() : content,
     );
-    if (answeredAt > since && seen.size > 0 && !seen.has(text)) return true;
+    if (answeredAt > lastQuarterStart && seen.size > 0 && !seen.has(text)) return true;
     seen.add(text);
   }
-  return (deliveries.at(-1)?.at ?? -Infinity) > since;
+  return (deliveries.at(-1)?.at ?? -Infinity) > lastQuarterStart;
 }
 
 /** Formats the end of a run: "10.0 s after the end of requests and faults". */

@@ -8,23 +8,20 @@ export type Property =
   & Pick<Finding, "property" | "description">
   & Partial<Pick<Finding, "isPromised">>;
 
-export interface Violation {
+/** `nodes`, `at` and `deliveries` are needed only if the requests don't locate the violation. */
+export interface Violation extends Partial<Pick<Witness, "nodes" | "at" | "deliveries">> {
   /** Without a full stop. */
   readonly sentence: string;
   readonly advice?: string | null;
   /** The requests that show the violation. The last one makes it observable. */
   readonly requests: readonly Request[];
-  /** Overrides, for violations that the requests alone don't locate. */
-  readonly nodes?: readonly number[];
-  readonly at?: Millis;
-  readonly deliveries?: Witness["deliveries"];
   /** Whether the violation would disappear once the nodes catch up. */
   readonly mayResolve?: boolean;
 }
 
 /** Creates the finding for a violation, or the finding that the property holds if there is none. */
 export function finding(property: Property, violation: Violation | null): Finding {
-  const holding: Finding = {
+  const passed: Finding = {
     isPromised: true,
     ...property,
     outcome: "holds",
@@ -33,12 +30,12 @@ export function finding(property: Property, violation: Violation | null): Findin
     mayResolve: false,
     witness: null,
   };
-  if (violation === null) return holding;
+  if (violation === null) return passed;
   const { sentence, advice = null, requests, deliveries = [], mayResolve = false } = violation;
   const nodes = [...new Set(violation.nodes ?? requests.map(({ node }) => node))];
-  const at = violation.at ?? Math.max(...requests.map(observedAt));
-  const witness = { nodes, at, requests, deliveries };
-  return { ...holding, outcome: "violated", sentence, advice, mayResolve, witness };
+  const violatedAt = violation.at ?? Math.max(...requests.map(observedAt));
+  const witness = { nodes, at: violatedAt, requests, deliveries };
+  return { ...passed, outcome: "violated", sentence, advice, mayResolve, witness };
 }
 
 /** Creates an inconclusive finding with its reason. */

@@ -33,7 +33,7 @@ type Logs = ReadonlyMap<string, readonly Observation[]>;
 
 export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
   const { requests } = record;
-  const observations = requests.flatMap(observationsIn);
+  const observations = requests.flatMap(extractObservations);
   const isRequired = requiredWrites(record, isUniform);
   const required = observations.filter(({ request }) => isRequired(request));
   const logs = buildLogs(required);
@@ -42,38 +42,38 @@ export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
     uniqueness: first(findOffsetConflicts(required)),
     order: first(findOutOfOrder(requests)),
     completeness: first(findGaps(requests.filter(isRequired), logs)),
-    resumption: first(findSkipped(requests, logs)),
-    validity: finalAnswers(record, "poll").unanswered ?? first(findUnseen(record, logs)),
+    resumption: first(findSkippedOnResume(requests, logs)),
+    validity: finalAnswers(record, "poll").unanswered ?? first(findMissingMessages(record, logs)),
   };
   return Object.entries(PROPERTIES).map(([property, description]) =>
     finding({ property, description }, violations[property as keyof typeof PROPERTIES])
   );
 }
 
-function entriesIn({ answer }: Request): [key: string, entries: readonly Entry[]][] {
+function polledEntries({ answer }: Request): [key: string, entries: readonly Entry[]][] {
   const logs = (answer!.msgs ?? {}) as Readonly<Record<string, readonly Entry[] | null>>;
   return Object.entries(logs).map(([key, entries]) => [key, entries ?? []]);
 }
 
-function offsetsOf(body: Request["answer"]): Readonly<Record<string, number>> {
+function readOffsets(body: Request["answer"]): Readonly<Record<string, number>> {
   return (body!.offsets ?? {}) as Readonly<Record<string, number>>;
 }
 
-function observationsIn(request: Request): Observation[] {
+function extractObservations(request: Request): Observation[] {
   const { body, answer, outcome } = request;
   if (outcome !== "ok") return [];
   if (body.type === "send") {
     return [{ key: String(body.key), offset: Number(answer!.offset), message: body.msg, request }];
   }
   if (body.type !== "poll") return [];
-  return entriesIn(request).flatMap(([key, entries]) =>
+  return polledEntries(request).flatMap(([key, entries]) =>
     entries.map(([offset, message]) => ({ key, offset, message, request }))
   );
 }
 
 function buildLogs(observations: readonly Observation[]): Logs {
-  return new Map([...Map.groupBy(observations, ({ key }) => key)].map(([key, ofKey]) => {
-    const byOffset = Map.groupBy(ofKey, ({ offset }) => offset);
+  return new Map([...Map.groupBy(observations, ({ key }) => key)].map(([key, keyObservations]) => {
+    const byOffset = Map.groupBy(keyObservations, ({ offset }) => offset);
     return [
       key,
       [...byOffset.values()].map(([earliest]) => earliest!).sort((a, b) => a.offset - b.offset),
@@ -82,7 +82,7 @@ function buildLogs(observations: readonly Observation[]): Logs {
 }
 
 /** Formats an observation: `n0 put 17 at offset 3 of log "2" at 1.203 s`. */
-function describe(
+function describeObservation(
   { key, offset, message, request: { node, body, answeredAt } }: Observation,
 ): string {
   return `n${node} ${body.type === "send" ? "put" : "showed"} ${briefJson(message)} at offset ` +
@@ -99,14 +99,14 @@ function* findUnsent(
     const send = sends.get(message);
     if (send?.body.key !== key) {
       yield {
-        sentence: `${describe(observation)}, but no client sent it there`,
+        sentence: `${describeObservation(observation)}, but no client sent it there`,
         requests: [request],
       };
     } else if (send.outcome === "failed") {
       yield {
-        sentence: `${describe(observation)}, although n${send.node} had refused it with error ${
-          send.answer!.code
-        }`,
+        sentence: `${
+          describeObservation(observation)
+        }, although n${send.node} had refused it with error ${send.answer!.code}`,
         requests: [send, request],
       };
     }
@@ -117,12 +117,14 @@ function* findDuplicates(
   record: RunRecord,
   observations: readonly Observation[],
 ): Generator<Violation> {
-  const seen = new Map<unknown, Observation>();
+  const firstObservations = new Map<unknown, Observation>();
   for (const observation of observations) {
-    const earlier = seen.getOrInsert(observation.message, observation);
+    const earlier = firstObservations.getOrInsert(observation.message, observation);
     if (earlier.offset === observation.offset) continue;
     yield {
-      sentence: `one message has two offsets: ${describe(earlier)}, and ${describe(observation)}`,
+      sentence: `one message has two offsets: ${describeObservation(earlier)}, and ${
+        describeObservation(observation)
+      }`,
       advice: explainDuplicate(record),
       requests: [earlier.request, observation.request],
     };
@@ -130,12 +132,17 @@ function* findDuplicates(
 }
 
 function* findOffsetConflicts(observations: readonly Observation[]): Generator<Violation> {
-  const seen = new Map<string, Observation>();
+  const firstObservations = new Map<string, Observation>();
   for (const observation of observations) {
-    const earlier = seen.getOrInsert(`${observation.offset} ${observation.key}`, observation);
+    const earlier = firstObservations.getOrInsert(
+      `${observation.offset} ${observation.key}`,
+      observation,
+    );
     if (earlier.message === observation.message) continue;
     yield {
-      sentence: `one offset has two messages: ${describe(earlier)}, and ${describe(observation)}`,
+      sentence: `one offset has two messages: ${describeObservation(earlier)}, and ${
+        describeObservation(observation)
+      }`,
       advice: "Can two sends take the same offset, at two nodes or at the same time?",
       requests: [earlier.request, observation.request],
     };
@@ -144,8 +151,8 @@ function* findOffsetConflicts(observations: readonly Observation[]): Generator<V
 
 function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
   for (const poll of succeeded(requests, "poll")) {
-    for (const [key, entries] of entriesIn(poll)) {
-      const from = offsetsOf(poll.body)[key] ?? -Infinity;
+    for (const [key, entries] of polledEntries(poll)) {
+      const from = readOffsets(poll.body)[key] ?? -Infinity;
       const index = entries.findIndex(([offset], i) =>
         i === 0 ? offset < from : offset <= entries[i - 1]![0]
       );
@@ -154,19 +161,21 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
       const detail = index === 0
         ? `when it was asked to start at ${from}`
         : `after offset ${entries[index - 1]![0]}`;
-      const sentence = `${describe({ key, offset, message, request: poll })}, ${detail}`;
+      const sentence = `${describeObservation({ key, offset, message, request: poll })}, ${detail}`;
       yield { sentence, requests: [poll] };
     }
   }
   const latest = new Map<string, Observation>();
-  for (const send of succeeded(requests, "send").flatMap(observationsIn)) {
+  for (const send of succeeded(requests, "send").flatMap(extractObservations)) {
     const { request } = send;
     const earlier = latest.get(`${request.client} ${send.key}`);
     latest.set(`${request.client} ${send.key}`, send);
     if (earlier === undefined || earlier.request.answeredAt > request.requestedAt) continue;
     if (earlier.offset <= send.offset) continue;
     yield {
-      sentence: `${describe(earlier)}, but the same client's next message at ${send.offset}`,
+      sentence: `${
+        describeObservation(earlier)
+      }, but the same client's next message at ${send.offset}`,
       requests: [earlier.request, request],
     };
   }
@@ -174,8 +183,8 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
 
 function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violation> {
   for (const poll of succeeded(requests, "poll")) {
-    for (const [key, entries] of entriesIn(poll)) {
-      const from = offsetsOf(poll.body)[key];
+    for (const [key, entries] of polledEntries(poll)) {
+      const from = readOffsets(poll.body)[key];
       const last = entries.at(-1)?.[0];
       if (from === undefined || last === undefined) continue;
       const polled = new Set(entries.map(([offset]) => offset));
@@ -185,8 +194,8 @@ function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violatio
       if (skipped === undefined) continue;
       yield {
         sentence:
-          `${describe(skipped)}, but n${poll.node} left it out of a poll from offset ${from} ` +
-          `to ${last} ${at(poll.answeredAt)}`,
+          `${describeObservation(skipped)}, but n${poll.node} omitted it from a poll from offset ` +
+          `${from} to ${last} ${at(poll.answeredAt)}`,
         advice: "A consumer moves on, and never gets it: does a poll stop at the first offset " +
           "whose message isn't there yet?",
         requests: [skipped.request, poll],
@@ -195,41 +204,47 @@ function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violatio
   }
 }
 
-function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Violation> {
+function* findSkippedOnResume(requests: readonly Request[], logs: Logs): Generator<Violation> {
   const commits = ofType(requests, "commit_offsets").filter(({ outcome }) => outcome !== "failed");
   const lists = succeeded(requests, "list_committed_offsets")
     .sort((a, b) => a.answeredAt - b.answeredAt);
-  const highest = new Map<string, number>();
+  const highestCommits = new Map<string, number>();
   let next = 0;
   for (const list of lists) {
     for (; next < commits.length && commits[next]!.requestedAt <= list.answeredAt; next++) {
-      for (const [key, offset] of Object.entries(offsetsOf(commits[next]!.body))) {
-        highest.set(key, Math.max(offset, highest.get(key) ?? offset));
+      for (const [key, offset] of Object.entries(readOffsets(commits[next]!.body))) {
+        highestCommits.set(key, Math.max(offset, highestCommits.get(key) ?? offset));
       }
     }
-    for (const [key, listed] of Object.entries(offsetsOf(list.answer))) {
-      const done = highest.get(key) ?? -Infinity;
-      const skipped = logs.get(key)?.find(({ offset }) => offset > done && offset < listed);
+    for (const [key, listedOffset] of Object.entries(readOffsets(list.answer))) {
+      const committedUpTo = highestCommits.get(key) ?? -Infinity;
+      const skipped = logs.get(key)?.find(({ offset }) =>
+        offset > committedUpTo && offset < listedOffset
+      );
       if (skipped === undefined) continue;
       yield {
         sentence:
           `n${list.node} reported ${at(list.answeredAt)} that log ${briefJson(key)} is committed ` +
-          `up to ${listed}, but no client had committed offset ${skipped.offset}`,
+          `up to ${listedOffset}, but no client had committed offset ${skipped.offset}`,
         requests: [skipped.request, list],
       };
     }
   }
 }
 
-function* findUnseen(record: RunRecord, logs: Logs): Generator<Violation> {
+function* findMissingMessages(record: RunRecord, logs: Logs): Generator<Violation> {
   const finalPolls = succeeded(record.requests, "poll").filter(({ isFinal }) => isFinal);
   for (const [node, polls] of Map.groupBy(finalPolls, ({ node }) => node)) {
-    const seen = new Set(polls.flatMap(observationsIn).map(({ message }) => message));
-    const unseen = [...logs.values()].flat().find(({ message }) => !seen.has(message));
-    if (unseen === undefined) continue;
-    const { request } = unseen;
+    const polledMessages = new Set(
+      polls.flatMap(extractObservations).map(({ message }) => message),
+    );
+    const missing = [...logs.values()].flat().find(({ message }) => !polledMessages.has(message));
+    if (missing === undefined) continue;
+    const { request } = missing;
     yield {
-      sentence: `${describe(unseen)}, but no poll of n${node} has it ${formatRunEnd(record)}`,
+      sentence: `${describeObservation(missing)}, but no poll of n${node} has it ${
+        formatRunEnd(record)
+      }`,
       advice: explainMissing(record, request.node, node, request.requestedAt),
       requests: [request, polls.at(-1)!],
       at: request.answeredAt,

@@ -66,27 +66,29 @@ export interface CheckedDeliveries {
 /** Builds the journals and checks them. */
 export function checkDeliveries(record: RunRecord, isUniform: boolean): CheckedDeliveries {
   const crashed = crashedNodes(record);
-  const none = new Set<number>();
-  const nonBinding = isUniform ? none : crashed;
-  const run = buildJournals(record, none, none);
-  const binding = nonBinding.size === 0 ? run : buildJournals(record, nonBinding, nonBinding);
+  const noNodes = new Set<number>();
+  const nonBinding = isUniform ? noNodes : crashed;
+  const run = buildJournals(record, noNodes, noNodes);
+  const bindingRun = nonBinding.size === 0 ? run : buildJournals(record, nonBinding, nonBinding);
   // All journals are complete, but only live nodes have to deliver everything.
-  const whole = checkRun(binding);
-  const judgement = crashed.size === 0 ? whole : checkRun({ ...binding, incomplete: crashed });
-  const { validity, agreement } = judgement.verdicts;
-  const verdicts = { ...whole.verdicts, validity, agreement };
-  if (binding !== run) {
-    const causes = new MessageIndex(buildJournals(record, nonBinding, none));
+  const completeResult = checkRun(bindingRun);
+  const checkResult = crashed.size === 0
+    ? completeResult
+    : checkRun({ ...bindingRun, incomplete: crashed });
+  const { validity, agreement } = checkResult.verdicts;
+  const verdicts = { ...completeResult.verdicts, validity, agreement };
+  if (bindingRun !== run) {
+    const causalIndex = new MessageIndex(buildJournals(record, nonBinding, noNodes));
     verdicts.causal = checkCausal(
-      causes,
-      causes.logs.filter(({ process }) => !crashed.has(process)),
+      causalIndex,
+      causalIndex.logs.filter(({ process }) => !crashed.has(process)),
     );
     verdicts.integrity = checkIntegrity(new MessageIndex(run));
   }
   const names = allNodes(record).map((node) => `n${node}`);
   return {
     run: { ...run, incomplete: crashed },
-    judgement: { ...judgement, verdicts: verdictsWithLogNames(verdicts, names) },
+    judgement: { ...checkResult, verdicts: verdictsWithLogNames(verdicts, names) },
   };
 }
 
@@ -113,8 +115,8 @@ export function checkMulticast(
 export function lastDeliveryTimes(record: RunRecord): number[] {
   const crashed = crashedNodes(record);
   const requests = requestsByMessage(record);
-  const ofLiveNodes = record.deliveries.filter(({ node }) => !crashed.has(node));
-  return [...Map.groupBy(ofLiveNodes, ({ message }) => requests.get(message))].flatMap((
+  const liveDeliveries = record.deliveries.filter(({ node }) => !crashed.has(node));
+  return [...Map.groupBy(liveDeliveries, ({ message }) => requests.get(message))].flatMap((
     [request, deliveries],
   ) =>
     request && deliveries.length >= record.nodes - crashed.size
@@ -127,7 +129,7 @@ function requestsByMessage({ requests }: RunRecord): ReadonlyMap<unknown, Reques
   return new Map(requests.map((request) => [request.body.message, request]));
 }
 
-function seqOf({ body }: Request): number {
+function parseSeq({ body }: Request): number {
   return Number(String(body.message).split(":")[1]);
 }
 
@@ -154,17 +156,17 @@ function buildJournals(
       const { node, message, at } = record.deliveries[next]!;
       const request = requests.get(message);
       if (request === undefined || omitted.has(node)) continue;
-      journals.get(node)!.deliver(request.node, seqOf(request), NaN, at);
+      journals.get(node)!.deliver(request.node, parseSeq(request), NaN, at);
     }
   };
   for (const request of record.requests) {
     const { node, body, outcome, answer, requestedAt, deliveriesBefore } = request;
     deliverUpTo(deliveriesBefore);
-    // An error may mean that the message wasn't multicast. So may a missing answer, but only a
-    // crash excuses that.
+    // After an error, the message may not have been multicast. The same is true without an answer,
+    // but only a crashed node is allowed not to answer.
     const isRequired = outcome === "ok" || answer === null && !crashed.has(node);
     if (isRequired || outcome === "unknown" && delivered.has(body.message)) {
-      journals.get(node)!.multicast(seqOf(request), NaN, requestedAt, -1);
+      journals.get(node)!.multicast(parseSeq(request), NaN, requestedAt, -1);
     }
   }
   deliverUpTo(record.deliveries.length);
@@ -191,7 +193,8 @@ function findUnknownMessage(record: RunRecord): Violation | null {
 }
 
 /**
- * A node that doesn't answer gets no more requests, so without this check it would pass trivially.
+ * Finds an unanswered request. A node that doesn't answer gets no more requests, so it would
+ * otherwise pass trivially.
  */
 function findUnanswered(record: RunRecord): Violation | null {
   const crashed = crashedNodes(record);
@@ -211,19 +214,21 @@ function findUnanswered(record: RunRecord): Violation | null {
 function toViolation(record: RunRecord, witness: Witness): Violation {
   const { property, processes, positions } = witness;
   const messages = witness.messages.map((name) => `n${name}`);
-  const all = requestsByMessage(record);
-  const requests = [...new Set(messages)].flatMap((message) => all.get(message) ?? []);
+  const requestsByName = requestsByMessage(record);
+  const requests = [...new Set(messages)].flatMap((message) => requestsByName.get(message) ?? []);
   const isInvolved = ({ node, message }: Delivery) =>
     processes.some((process, i) => process === node && messages[i] === message);
-  const deliveries = record.deliveries.flatMap((each, index) => isInvolved(each) ? [index] : []);
-  const missing = positions.indexOf(-1);
-  const origin = all.get(messages[missing]);
+  const deliveries = record.deliveries.flatMap((delivery, index) =>
+    isInvolved(delivery) ? [index] : []
+  );
+  const missingIndex = positions.indexOf(-1);
+  const originRequest = requestsByName.get(messages[missingIndex]);
   const isDuplicate = property === "integrity" && positions.length === 2;
   const mayResolve = property === "validity" || property === "agreement";
   return {
     sentence: witness.sentence.replaceAll("process n", "n"),
-    advice: origin !== undefined
-      ? explainUndelivered(record, origin, processes[missing]!)
+    advice: originRequest !== undefined
+      ? explainUndelivered(record, originRequest, processes[missingIndex]!)
       : isDuplicate
       ? explainDuplicate(record)
       : ADVICE[property as Property] ?? null,
@@ -236,14 +241,16 @@ function toViolation(record: RunRecord, witness: Witness): Violation {
   };
 }
 
-function explainUndelivered(record: RunRecord, origin: Request, node: number): string {
+function explainUndelivered(record: RunRecord, originRequest: Request, node: number): string {
   if (record.deliveries.length === 0) {
     return 'A node must report each delivery, including its own messages: {"src": "n0", "dest": ' +
       '"app", "body": {"type": "deliver", "message": "n0:1"}}';
   }
-  if (origin.node !== node) return explainMissing(record, origin.node, node, origin.requestedAt);
+  if (originRequest.node !== node) {
+    return explainMissing(record, originRequest.node, node, originRequest.requestedAt);
+  }
   const { traffic: { lost, cut }, plan: { crashes } } = record;
   return lost + cut + crashes.length === 0
     ? "Does a node deliver its own messages too, and the last ones, which no others follow?"
-    : "Does it still wait for a message that was lost, or for a node that has crashed?";
+    : "Is the node still waiting for a message that was lost, or for a node that has crashed?";
 }

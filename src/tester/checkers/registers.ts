@@ -23,15 +23,17 @@ export function checkRegisters(record: RunRecord): Finding[] {
   }
   if (violation === undefined) return [finding(LINEARIZABILITY, null)];
   const involved = violation.operations.map((operation) => requests.get(operation)!);
-  const since = Math.min(...involved.map(({ requestedAt }) => requestedAt));
-  const refused = involved.find(({ outcome }) => outcome === "failed");
+  const firstRequestedAt = Math.min(...involved.map(({ requestedAt }) => requestedAt));
+  const rejectedRequest = involved.find(({ outcome }) => outcome === "failed");
   const nodes = involved.map(({ node }) => node);
   return [finding(LINEARIZABILITY, {
     sentence: `${violation.sentence} (in seconds)`,
-    advice: refused !== undefined
-      ? `n${refused.node} answered with error ${refused.answer!.code}, which means that the ` +
+    advice: rejectedRequest !== undefined
+      ? `n${rejectedRequest.node} answered with error ${
+        rejectedRequest.answer!.code
+      }, which means that the ` +
         "request had no effect: where that isn't certain, use 13"
-      : explainRestart(record, nodes, since) ??
+      : explainRestart(record, nodes, firstRequestedAt) ??
         "Can a node answer from a stale copy, or before enough other nodes have a write?",
     requests: involved,
   })];
@@ -43,7 +45,7 @@ export function checkRegisters(record: RunRecord): Finding[] {
  */
 function toOperation(request: Request): Operation {
   const { client, node, body, answer, outcome, requestedAt, answeredAt } = request;
-  const common = {
+  const commonFields = {
     client: `${client}@n${node}`,
     key: `key:${body.key}`,
     start: Math.floor(10 * requestedAt) / 10_000,
@@ -51,10 +53,10 @@ function toOperation(request: Request): Operation {
     failed: outcome === "failed",
   };
   const hasSucceeded = outcome === "ok" && answer!.type !== "error";
-  if (body.type === "write") return { ...common, op: "put", value: body.value };
+  if (body.type === "write") return { ...commonFields, op: "put", value: body.value };
   if (body.type === "read" || answer?.code === KEY_DOES_NOT_EXIST) {
-    return { ...common, op: "get", value: hasSucceeded ? answer!.value : null };
+    return { ...commonFields, op: "get", value: hasSucceeded ? answer!.value : null };
   }
   const result = outcome === "ok" ? { result: hasSucceeded } : {};
-  return { ...common, op: "cas", old: body.from, value: body.to, ...result };
+  return { ...commonFields, op: "cas", old: body.from, value: body.to, ...result };
 }

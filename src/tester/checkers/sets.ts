@@ -14,10 +14,10 @@ import { at, finding, first, ofType, succeeded, type Violation } from "./finding
 
 /** The request types and field names of a set workload. */
 export interface SetSchema {
-  /** The type of the request that adds, and its field. */
+  /** The type of the request that adds an element, and the field that holds the element. */
   readonly add: string;
   readonly element: string;
-  /** The field of the answer to a read. */
+  /** The field of a read's answer that holds the elements. */
   readonly elements: string;
 }
 
@@ -67,10 +67,10 @@ export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolea
   const isRequired = requiredWrites(record, isUniform);
   const { latest, unanswered } = finalAnswers(record, "read");
   const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
-  const shown = new Map<unknown, Request>();
+  const firstReads = new Map<unknown, Request>();
   for (const read of set.reads.filter(isRequired)) {
     for (const element of set.elementsOf(read)) {
-      if (set.adds.has(element) && !shown.has(element)) shown.set(element, read);
+      if (set.adds.has(element) && !firstReads.has(element)) firstReads.set(element, read);
     }
   }
   const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
@@ -78,7 +78,7 @@ export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolea
   return [
     finding(INTEGRITY, first(findUnadded(set))),
     finding(VALIDITY, unanswered ?? firstMissing(acknowledged, "acknowledged")),
-    finding(AGREEMENT, firstMissing(shown, "showed")),
+    finding(AGREEMENT, firstMissing(firstReads, "showed")),
     finding(UNIQUENESS, first(findDuplicates(record, set))),
   ];
 }
@@ -90,10 +90,10 @@ function* findUnadded(set: ObservedSet): Generator<Violation> {
       if (add !== undefined && add.outcome !== "failed" && add.requestedAt <= read.answeredAt) {
         continue;
       }
-      const showed = `n${read.node} showed ${briefJson(element)} ${at(read.answeredAt)}`;
+      const readText = `n${read.node} showed ${briefJson(element)} ${at(read.answeredAt)}`;
       yield add?.outcome === "failed"
         ? {
-          sentence: `${showed}, although n${add.node} had refused it with error ${
+          sentence: `${readText}, although n${add.node} had refused it with error ${
             add.answer!.code
           }`,
           advice:
@@ -101,7 +101,7 @@ function* findUnadded(set: ObservedSet): Generator<Violation> {
           requests: [add, read],
         }
         : {
-          sentence: `${showed}, which no client had added`,
+          sentence: `${readText}, which no client had added`,
           advice: typeof element === "string" && set.adds.has(Number(element))
             ? "Clients sent a number: was it converted to a string, for example as an object key?"
             : null,
@@ -119,16 +119,16 @@ function* findMissing(
   verb: string,
 ): Generator<Violation> {
   for (const read of finalReads) {
-    const has = new Set(set.elementsOf(read));
-    const missing = [...required].filter(([element]) => !has.has(element));
+    const present = new Set(set.elementsOf(read));
+    const missing = [...required].filter(([element]) => !present.has(element));
     if (missing.length === 0) continue;
     const [element, { node, answeredAt }] = missing[0]!;
-    const others = missing.length === 1 ? "" : ` and ${plural(missing.length - 1, "other")}`;
+    const othersText = missing.length === 1 ? "" : ` and ${plural(missing.length - 1, "other")}`;
     const origin = set.adds.get(element)!;
     yield {
       sentence:
         `n${node} ${verb} ${briefJson(element)} ${at(answeredAt)}, but n${read.node} is missing ` +
-        `it${others} ${formatRunEnd(record)}`,
+        `it${othersText} ${formatRunEnd(record)}`,
       advice: explainMissing(record, origin.node, read.node, origin.requestedAt),
       requests: [missing[0]![1], read],
       at: answeredAt,
@@ -157,16 +157,16 @@ function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violati
 export function staleTimes(record: RunRecord, schema: SetSchema): Millis[] {
   const set = new ObservedSet(record, schema);
   const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
-  const stale = new Map<unknown, Millis>();
+  const staleMsByElement = new Map<unknown, Millis>();
   // Go backwards from the last read, so that each element is examined only until a read misses it.
   let remaining = adds;
   for (const read of set.reads.filter(({ isFinal }) => !isFinal).reverse()) {
-    const has = new Set(set.elementsOf(read));
+    const present = new Set(set.elementsOf(read));
     remaining = remaining.filter(([element, { answeredAt }]) => {
       if (answeredAt >= read.requestedAt) return false;
-      if (!has.has(element)) stale.set(element, read.requestedAt - answeredAt);
-      return has.has(element);
+      if (!present.has(element)) staleMsByElement.set(element, read.requestedAt - answeredAt);
+      return present.has(element);
     });
   }
-  return adds.map(([element]) => stale.get(element) ?? 0);
+  return adds.map(([element]) => staleMsByElement.get(element) ?? 0);
 }

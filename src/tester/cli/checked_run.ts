@@ -30,31 +30,31 @@ export function createRunner(topology: Topology | null, hooks: Omit<RunHooks, "s
  *
  * @returns The first result; null if there was none, or if `stop` was aborted first.
  */
-export async function findInParallel<Item, Found>(
+export async function findInParallel<Item, Result>(
   items: Iterable<Item>,
   jobs: number,
   stop: AbortSignal,
-  work: (item: Item, stop: AbortSignal) => Promise<Found | null>,
-): Promise<Found | null> {
-  const done = new AbortController();
-  const signal = AbortSignal.any([stop, done.signal]);
-  const rest = items[Symbol.iterator]();
-  let found: Found | null = null;
+  work: (item: Item, stop: AbortSignal) => Promise<Result | null>,
+): Promise<Result | null> {
+  const cancellation = new AbortController();
+  const signal = AbortSignal.any([stop, cancellation.signal]);
+  const iterator = items[Symbol.iterator]();
+  let firstResult: Result | null = null;
   const workers = Array.from({ length: jobs }, async () => {
     try {
-      for (let next; !signal.aborted && !(next = rest.next()).done;) {
+      for (let next; !signal.aborted && !(next = iterator.next()).done;) {
         const result = await work(next.value, signal);
         if (result === null) continue;
-        found ??= result;
-        done.abort();
+        firstResult ??= result;
+        cancellation.abort();
       }
     } catch (error) {
-      done.abort();
+      cancellation.abort();
       throw error;
     }
   });
   // Wait for all workers, even after an error.
   await Promise.allSettled(workers);
   await Promise.all(workers);
-  return found;
+  return firstResult;
 }

@@ -1,5 +1,5 @@
 /**
- * Parses the files that list the programs of a class, for `--grade`.
+ * Parses a roster: the file that lists the students' programs for `--grade`.
  *
  * ```text
  * # NAME  WORKLOAD   [OPTIONS --] COMMAND
@@ -8,8 +8,8 @@
  * ben     echo,g-set ben/node
  * ```
  *
- * `typed_files` describes the other accepted formats. With a header row, there may also be columns
- * for the options and for the command's working folder.
+ * See cli/config_files/config_file.ts for the other accepted formats. With a header row, there may
+ * also be columns for the options and for the command's working folder.
  */
 
 import { dirname, resolve } from "node:path";
@@ -38,10 +38,10 @@ import {
 } from "./test_options.ts";
 import { checkTest, inapplicableFlags } from "./test_settings.ts";
 
-/** One program with one workload: a cell of the results table. */
+/** One student's program for one workload, which is a cell of the results table. */
 export interface Assignment {
   readonly name: string;
-  /** The workload, and the options that the file gives it. */
+  /** The column of the results table: the workload, and the options that the roster gives it. */
   readonly column: string;
   /** The command's working folder. */
   readonly folder: string;
@@ -49,12 +49,12 @@ export interface Assignment {
   readonly line: number;
 }
 
-const LONGEST_FILE_BYTES = 2 ** 20;
-const ASSIGNMENTS_MAX = 10_000;
+const MAX_FILE_BYTES = 2 ** 20;
+const MAX_SUBMISSIONS = 10_000;
 
 type Field = "name" | "workload" | "options" | "folder" | "command" | "email";
 
-function classKind(columns: readonly Field[]): FileSchema<Field> {
+function rosterSchema(columns: readonly Field[]): FileSchema<Field> {
   return new FileSchema({
     fields: {
       name: ["student", "team", "group", "author", "who", "id"],
@@ -85,61 +85,66 @@ const ROW_COMMAND = {
 };
 
 /**
- * Loads a class file.
+ * Loads a roster.
  *
- * @param common The command line's options, to which each line's options are added.
+ * @param commonFlags The command line's options, to which each line's options are added.
  * @throws {Error} If the file is unreadable or invalid. The message is one line, with the file name
  * and line number.
  */
 export async function loadClass(
   path: string,
   workload: WorkloadName | undefined,
-  common: TestFlags,
+  commonFlags: TestFlags,
   warn: Warn,
 ): Promise<Assignment[]> {
-  const text = await readTextFile(path, LONGEST_FILE_BYTES);
-  return await parseClass(text, path, workload, common, warn);
+  const text = await readTextFile(path, MAX_FILE_BYTES);
+  return await parseClass(text, path, workload, commonFlags, warn);
 }
 
-/** Like `loadClass`, but from text. Throws a SyntaxError if the text is invalid. */
+/** Like `loadRoster`, but from text. Throws a SyntaxError if the text is invalid. */
 export async function parseClass(
   text: string,
   path: string,
   workload: WorkloadName | undefined,
-  common: TestFlags,
+  commonFlags: TestFlags,
   warn: Warn = () => {},
 ): Promise<Assignment[]> {
-  const kind = classKind(workload ? ["name", "command"] : ["name", "workload", "command"]);
-  const cells = new Map<string, Assignment>();
-  const read = (entry: Entry<Field>) => assignmentsIn(entry, dirname(path), workload, common);
+  const schema = rosterSchema(workload ? ["name", "command"] : ["name", "workload", "command"]);
+  const submissions = new Map<string, Assignment>();
+  const read = (entry: Entry<Field>) =>
+    parseSubmissions(entry, dirname(path), workload, commonFlags);
   const firstLines = new Map<string, number>();
-  for (const entry of await readEntries(text, path, kind, { check: read, warn })) {
+  for (const entry of await readEntries(text, path, schema, { check: read, warn })) {
     inContext(`${path}:${entry.line}`, () => {
       const command = entry.find("command") ?? "";
       if (/[^\\][,;]$/.test(command)) warn(describeTrailingSeparator(command, entry.line, path));
-      firstLines.getOrInsert(nameIn(entry), entry.line);
-      for (const cell of read(entry)) {
-        const earlier = cells.getOrInsert(`${cell.name}\n${cell.column}`, cell);
-        if (earlier !== cell) {
+      firstLines.getOrInsert(parseName(entry), entry.line);
+      for (const submission of read(entry)) {
+        const earlier = submissions.getOrInsert(
+          `${submission.name}\n${submission.column}`,
+          submission,
+        );
+        if (earlier !== submission) {
           throw new SyntaxError(
-            `${quote(cell.name)} has ${cell.column} on line ${earlier.line}, too`,
+            `duplicate entry for ${quote(submission.name)} and ${submission.column} (first on ` +
+              `line ${earlier.line})`,
           );
         }
       }
-      if (cells.size > ASSIGNMENTS_MAX) {
-        throw new RangeError(`a class has at most ${ASSIGNMENTS_MAX} tests`);
+      if (submissions.size > MAX_SUBMISSIONS) {
+        throw new RangeError(`too many submissions (at most ${MAX_SUBMISSIONS})`);
       }
     });
   }
-  if (cells.size === 0) throw new SyntaxError(`${path}: lists no programs`);
-  if (!/[\r\n]/.test(text.trim()) && cells.values().some(looksLikeJoinedLines)) {
+  if (submissions.size === 0) throw new SyntaxError(`${path}: lists no programs`);
+  if (!/[\r\n]/.test(text.trim()) && submissions.values().some(looksLikeJoinedLines)) {
     warn(`${path}: the file is one line: if it lists several programs, put each on its own line`);
   }
-  for (const { name } of cells.values()) firstLines.delete(name);
+  for (const { name } of submissions.values()) firstLines.delete(name);
   for (const [name, line] of firstLines) {
     warn(`${path}:${line}: ${quote(name)} has no program for ${workload}, and isn't graded`);
   }
-  return [...cells.values()];
+  return [...submissions.values()];
 }
 
 /**
@@ -147,38 +152,42 @@ export async function parseClass(
  * were joined.
  */
 function looksLikeJoinedLines({ test: { command } }: Assignment): boolean {
-  const words = command.join(" ").split(/[\s,;|]+/).slice(1, -1);
-  return WORKLOADS.some((workload) => words.includes(workload));
+  const tokens = command.join(" ").split(/[\s,;|]+/).slice(1, -1);
+  return WORKLOADS.some((workload) => tokens.includes(workload));
 }
 
-function nameIn(entry: Entry<Field>): string {
+function parseName(entry: Entry<Field>): string {
   return entry.get("name").replace(/:$/, "").normalize();
 }
 
-function assignmentsIn(
+function parseSubmissions(
   entry: Entry<Field>,
-  base: string,
-  given: WorkloadName | undefined,
-  common: TestFlags,
+  baseFolder: string,
+  fixedWorkload: WorkloadName | undefined,
+  commonFlags: TestFlags,
 ): Assignment[] {
-  const name = nameIn(entry);
-  const listed = given === undefined ? entry.get("workload") : entry.find("workload") ?? given;
-  const workloads = listed.toLowerCase().split(/[\s,;]+/).filter(Boolean)
+  const name = parseName(entry);
+  const workloadList = fixedWorkload === undefined
+    ? entry.get("workload")
+    : entry.find("workload") ?? fixedWorkload;
+  const workloads = workloadList.toLowerCase().split(/[\s,;]+/).filter(Boolean)
     .map((word) => parseKeyword(word, { noun: "workload", known: WORKLOADS }));
-  if (workloads.length === 0) throw new SyntaxError(`expected a workload, found ${quote(listed)}`);
+  if (workloads.length === 0) {
+    throw new SyntaxError(`expected a workload, found ${quote(workloadList)}`);
+  }
   // An empty spreadsheet cell means that the student has submitted nothing.
   const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
-  const words = isEmpty ? [] : splitCommand(entry.get("command"));
-  const end = words[0]?.startsWith("-") ? words.indexOf("--") : undefined;
-  const [program = "", ...args] = words.slice(end === undefined ? 0 : end + 1);
-  if (end === -1 || !program && !isEmpty) {
+  const tokens = isEmpty ? [] : splitCommand(entry.get("command"));
+  const optionsEnd = tokens[0]?.startsWith("-") ? tokens.indexOf("--") : undefined;
+  const [program = "", ...args] = tokens.slice(optionsEnd === undefined ? 0 : optionsEnd + 1);
+  if (optionsEnd === -1 || !program && !isEmpty) {
     throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
   }
   const operator = args.find((word) => /^(?:&&|\|\|?|;|2?>|<)$/.test(word));
   if (operator !== undefined) {
-    throw new SyntaxError(`${operator} is for a shell: write sh -c 'COMMAND'`);
+    throw new SyntaxError(`${operator} needs a shell: use sh -c 'COMMAND'`);
   }
-  if (given !== undefined && WORKLOADS.some((workload) => workload === program)) {
+  if (fixedWorkload !== undefined && WORKLOADS.some((workload) => workload === program)) {
     throw new SyntaxError(
       "the file names the workloads, so omit the workload from the command line",
     );
@@ -186,23 +195,27 @@ function assignmentsIn(
   const lineOptions = asSyntaxError(() =>
     parseOptions(ROW_COMMAND, [
       ...splitCommand(entry.find("options") ?? ""),
-      ...words.slice(0, end ?? 0),
+      ...tokens.slice(0, optionsEnd ?? 0),
     ])
   );
-  const folder = resolve(base, entry.find("folder") ?? ".");
-  return workloads.filter((workload) => workload === (given ?? workload)).map((workload) => {
-    const inapplicable = inapplicableFlags(common, workload).map((field) => [field, undefined]);
-    const test: TestSpec = {
-      ...common,
-      ...Object.fromEntries(inapplicable),
-      ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
-      workload,
-      command: [program, ...args],
-    };
-    asSyntaxError(() => checkTest(test));
-    const column = commandLine([workload, ...formatFlags(lineOptions)]);
-    return { name, column, folder, test, line: entry.line };
-  });
+  const folder = resolve(baseFolder, entry.find("folder") ?? ".");
+  return workloads.filter((workload) => workload === (fixedWorkload ?? workload)).map(
+    (workload) => {
+      const inapplicable = inapplicableFlags(commonFlags, workload).map((
+        field,
+      ) => [field, undefined]);
+      const test: TestSpec = {
+        ...commonFlags,
+        ...Object.fromEntries(inapplicable),
+        ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
+        workload,
+        command: [program, ...args],
+      };
+      asSyntaxError(() => checkTest(test));
+      const column = commandLine([workload, ...formatFlags(lineOptions)]);
+      return { name, column, folder, test, line: entry.line };
+    },
+  );
 }
 
 /** Splits a command, first undoing the smart quotes and dashes of word processors. */

@@ -15,10 +15,10 @@ export const FAULT_KINDS = ["cut", "stop", "crash", "restart"] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /**
- * The durations of faults and of the gaps between them are fractions of the run's length, up to
- * this limit.
+ * Faults and the gaps between them last a fraction of the run's length, or of this limit if the run
+ * is longer.
  */
-const SCALE_MAX_MS = 30_000;
+const MAX_SCALE_MS = 30_000;
 
 /** Generates consecutive faults, cycling through the kinds in a shuffled order. */
 export function drawFaults(
@@ -31,20 +31,23 @@ export function drawFaults(
   const restarts: PlannedMoment[] = [];
   const stops: PlannedInterval[] = [];
   const cuts: PlannedCut[] = [];
-  const scaleMs = Math.min(timeMs, SCALE_MAX_MS);
+  const scaleMs = Math.min(timeMs, MAX_SCALE_MS);
   const stepMs = scaleMs >= 500 ? 10 : 1;
   const drawDuration = (min: number, max: number) =>
     stepMs * Math.ceil(scaleMs * random.between(min, max) / stepMs);
-  const turns = shuffled(kinds, random);
-  let live = Array.from({ length: nodes }, (_, node) => node);
-  for (let turn = 0, fromMs = drawDuration(0.02, 0.2); fromMs < timeMs; turn++) {
+  const shuffledKinds = shuffled(kinds, random);
+  let liveNodes = Array.from({ length: nodes }, (_, node) => node);
+  for (let faultIndex = 0, fromMs = drawDuration(0.02, 0.2); fromMs < timeMs; faultIndex++) {
     const untilMs = Math.min(timeMs, fromMs + drawDuration(0.1, 0.3));
-    const [process = 0, ...others] = shuffled(live, random);
-    const kind = turns[turn % turns.length];
+    const [process = 0, ...otherNodes] = shuffled(liveNodes, random);
+    const kind = shuffledKinds[faultIndex % shuffledKinds.length];
     if (kind === "stop") stops.push({ process, fromMs, untilMs });
-    if (kind === "cut" && others.length > 0) {
-      const minority = [process, ...others.splice(0, random.below(Math.floor(live.length / 2)))];
-      const parts = [minority, others].map((part) => part.sort((a, b) => a - b));
+    if (kind === "cut" && otherNodes.length > 0) {
+      const minority = [
+        process,
+        ...otherNodes.splice(0, random.below(Math.floor(liveNodes.length / 2))),
+      ];
+      const parts = [minority, otherNodes].map((part) => part.sort((a, b) => a - b));
       cuts.push({ parts, fromMs, untilMs });
     }
     if (kind === "restart") {
@@ -52,9 +55,11 @@ export function drawFaults(
       restarts.push({ process, atMs: untilMs });
     }
     // A majority must survive, or one of two nodes.
-    if (kind === "crash" && (2 * others.length > nodes || nodes === 2 && others.length === 1)) {
+    if (
+      kind === "crash" && (2 * otherNodes.length > nodes || nodes === 2 && otherNodes.length === 1)
+    ) {
       crashes.push({ process, atMs: fromMs });
-      live = others;
+      liveNodes = otherNodes;
     }
     fromMs = (kind === "crash" ? fromMs : untilMs) + drawDuration(0.02, 0.15);
   }
@@ -62,6 +67,6 @@ export function drawFaults(
 }
 
 function shuffled<T>(items: readonly T[], random: Random): T[] {
-  const rest = [...items];
-  return items.map(() => rest.splice(random.below(rest.length), 1)[0]!);
+  const remaining = [...items];
+  return items.map(() => remaining.splice(random.below(remaining.length), 1)[0]!);
 }

@@ -1,5 +1,5 @@
 /**
- * Runs `mpcomm test --grade`: tests all programs of a class, and prints a table of the verdicts.
+ * Runs `mpcomm test --grade`: tests all programs in a roster, and prints a table of the verdicts.
  *
  * Each test runs in a separate `mpcomm test` process, so a program that floods its network doesn't
  * delay the others.
@@ -29,9 +29,9 @@ import { styleVerdict } from "./test_output.ts";
 import { loadTestTopology } from "./test_settings.ts";
 
 /** The default time limit for one program with one workload. */
-const MAX_TIME_MS = 600_000;
+const DEFAULT_MAX_TIME_MS = 600_000;
 
-/** The result of an assignment: the relevant fields of its `verdict` event. */
+/** The result of a submission: the relevant fields of its `verdict` event. */
 interface Grade {
   readonly verdict: Verdict;
   readonly property: string | null;
@@ -45,47 +45,52 @@ interface Grade {
   readonly report: string | null;
 }
 
-/** Grades a class and returns the exit code. */
+/** Grades the submissions in a roster and returns the exit code. */
 export async function runGrade(
   file: string,
   options: TestOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { jobs = navigator.hardwareConcurrency, seed = newSeed(), maxTimeMs = MAX_TIME_MS } =
-    options;
+  const {
+    jobs = navigator.hardwareConcurrency,
+    seed = newSeed(),
+    maxTimeMs = DEFAULT_MAX_TIME_MS,
+  } = options;
   const warn = (text: string) => terminal.warn(text);
-  const common = { ...options, seed, maxTimeMs };
-  const assignments = await loadClass(file, options.workload, common, warn)
+  const commonFlags = { ...options, seed, maxTimeMs };
+  const submissions = await loadClass(file, options.workload, commonFlags, warn)
     .catch((error) => Promise.reject(inputError(error)));
-  for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
+  for (const topology of new Set(submissions.map(({ test }) => test.topology))) {
     if (topology !== undefined) await checkTopologyRereadable(topology);
     await loadTestTopology({ topology }, warn);
   }
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
-  const pages = assignPages(assignments, options.report);
+  const pages = assignPages(submissions, options.report);
   for (const page of pages.values()) await checkOutputFile(page);
   using signals = catchSignals({ terminal });
   terminal.print(
-    `Grading ${plural(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
+    `Grading ${plural(submissions.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
   );
   const grades = new Map<Assignment, Grade>();
   const showProgress = () =>
-    terminal.progress(`${grades.size} of ${assignments.length} are graded`);
+    terminal.progress(`${grades.size} of ${submissions.length} are graded`);
   showProgress();
-  await findInParallel(assignments, jobs, signals.stop, async (assignment, stop) => {
-    const grade = await gradeOne(assignment, pages.get(assignment) ?? null, stop);
+  await findInParallel(submissions, jobs, signals.stop, async (submission, stop) => {
+    const grade = await gradeSubmission(submission, pages.get(submission) ?? null, stop);
     if (stop.aborted) return null;
-    const { name, column, folder, test: { workload } } = assignment;
-    grades.set(assignment, grade);
+    const { name, column, folder, test: { workload } } = submission;
+    grades.set(submission, grade);
     terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
     showProgress();
     return null;
   });
-  terminal.result(formatGrades(assignments, grades, terminal));
+  terminal.result(formatGrades(submissions, grades, terminal));
   await removeStalePages(pages, grades);
-  const unwritten = [...pages].filter(([assignment]) => isReportMissing(grades.get(assignment)));
-  for (const [, page] of unwritten) terminal.error(`--report: Cannot write ${page}`);
-  if (unwritten.length > 0) return signals.exitCode(EXIT_FAILURE);
+  const unwrittenPages = [...pages].filter(([submission]) =>
+    isReportMissing(grades.get(submission))
+  );
+  for (const [, page] of unwrittenPages) terminal.error(`--report: Cannot write ${page}`);
+  if (unwrittenPages.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
@@ -93,16 +98,16 @@ export async function runGrade(
 }
 
 /**
- * A program that no longer runs gets no new page, and its old page would contradict the table. But
- * if no test could even start, all pages are kept.
+ * Removes the old pages of programs that no longer run, which would contradict the table. If no
+ * test could even start, all pages are kept.
  */
 async function removeStalePages(
   pages: ReadonlyMap<Assignment, string>,
   grades: ReadonlyMap<Assignment, Grade>,
 ): Promise<void> {
   if (!grades.values().some(({ runs, verdict }) => runs > 0 || verdict !== "inconclusive")) return;
-  for (const [assignment, page] of pages) {
-    if (grades.get(assignment)?.report !== page) await rm(page, { force: true });
+  for (const [submission, page] of pages) {
+    if (grades.get(submission)?.report !== page) await rm(page, { force: true });
   }
 }
 
@@ -112,20 +117,20 @@ function isReportMissing(grade: Grade | undefined): boolean {
 }
 
 /** Assigns each test a report file. The names are unique even on case-insensitive file systems. */
-function assignPages(assignments: readonly Assignment[], folder?: string): Map<Assignment, string> {
+function assignPages(submissions: readonly Assignment[], folder?: string): Map<Assignment, string> {
   const counts = new Map<string, number>();
   return new Map(
-    folder === undefined ? [] : assignments.map((assignment) => {
-      const name = [...assignment.name.replace(/[^\p{L}\p{N}]+/gu, "_")].slice(0, 50).join("");
-      const stem = `${name}-${assignment.test.workload}`;
+    folder === undefined ? [] : submissions.map((submission) => {
+      const name = [...submission.name.replace(/[^\p{L}\p{N}]+/gu, "_")].slice(0, 50).join("");
+      const stem = `${name}-${submission.test.workload}`;
       const count = (counts.get(stem.toLowerCase()) ?? 0) + 1;
       counts.set(stem.toLowerCase(), count);
-      return [assignment, join(folder, `${stem}${count === 1 ? "" : `-${count}`}.html`)];
+      return [submission, join(folder, `${stem}${count === 1 ? "" : `-${count}`}.html`)];
     }),
   );
 }
 
-async function gradeOne(
+async function gradeSubmission(
   { test, folder }: Assignment,
   page: string | null,
   stop: AbortSignal,
@@ -177,7 +182,9 @@ async function gradeOne(
   await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();
   const lines = decoder.decode(stdout).split("\n");
-  const line = lines.find((each) => each.startsWith('{"event":"verdict"') && each.endsWith("}"));
+  const line = lines.find((outputLine) =>
+    outputLine.startsWith('{"event":"verdict"') && outputLine.endsWith("}")
+  );
   if (line === undefined || stop.aborted) {
     const reason = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
     // The options were already checked, so only the program itself can be missing.
@@ -187,10 +194,13 @@ async function gradeOne(
       reason || `its test exited with code ${code}`,
     );
   }
-  const { verdict, property, sentence, advice, witness, runs, seed, command: again } = JSON.parse(
-    line,
-  );
-  const report = lines.some((each) => each.startsWith('{"event":"report"')) ? page : null;
+  const { verdict, property, sentence, advice, witness, runs, seed, command: repeatCommand } = JSON
+    .parse(
+      line,
+    );
+  const report = lines.some((outputLine) => outputLine.startsWith('{"event":"report"'))
+    ? page
+    : null;
   return {
     verdict,
     property,
@@ -199,42 +209,50 @@ async function gradeOne(
     stderr: witness?.stderr ?? [],
     runs,
     seed,
-    command: again,
+    command: repeatCommand,
     report,
   };
 }
 
 /** Formats the table, followed by the reason for each verdict other than "right". */
 function formatGrades(
-  assignments: readonly Assignment[],
+  submissions: readonly Assignment[],
   grades: ReadonlyMap<Assignment, Grade>,
   terminal: Terminal,
 ): string {
-  const columns = [...new Set(assignments.map(({ column }) => column))];
-  const rows = [...Map.groupBy(assignments, ({ name }) => name)].map(([name, ofStudent]) => {
-    const verdicts = new Map(ofStudent.map((each) => [each.column, grades.get(each)?.verdict]));
-    const right = [...verdicts.values()].filter((verdict) => verdict === "right").length;
-    const cells = columns.map((column) => {
-      const verdict = verdicts.get(column);
-      if (verdict !== undefined) return styleVerdict(verdict, terminal);
-      return verdicts.has(column) ? "not graded" : "-";
-    });
-    return [printable(name), ...cells, `${right} of ${ofStudent.length}`];
-  });
+  const columns = [...new Set(submissions.map(({ column }) => column))];
+  const rows = [...Map.groupBy(submissions, ({ name }) => name)].map(
+    ([name, studentSubmissions]) => {
+      const verdicts = new Map(
+        studentSubmissions.map((
+          submission,
+        ) => [submission.column, grades.get(submission)?.verdict]),
+      );
+      const passedCount = [...verdicts.values()].filter((verdict) => verdict === "right").length;
+      const cells = columns.map((column) => {
+        const verdict = verdicts.get(column);
+        if (verdict !== undefined) return styleVerdict(verdict, terminal);
+        return verdicts.has(column) ? "not graded" : "-";
+      });
+      return [printable(name), ...cells, `${passedCount} of ${studentSubmissions.length}`];
+    },
+  );
   const table = formatTable(["name", ...columns.map(printable), "right"], rows, {
     styleHeader: terminal.bold,
     maxWidth: terminal.tableWidth,
   });
-  const reasons = assignments.flatMap((assignment) => {
-    const { verdict = "right", property, sentence, stderr = [] } = grades.get(assignment) ?? {};
+  const reasons = submissions.flatMap((submission) => {
+    const { verdict = "right", property, sentence, stderr = [] } = grades.get(submission) ?? {};
     if (verdict === "right") return [];
     const prefix = verdict === "wrong" && property && property !== "protocol"
       ? `${property} was violated: `
       : "";
-    const last = property === "protocol" && stderr.length > 0
+    const stderrNote = property === "protocol" && stderr.length > 0
       ? ` Its stderr ends: ${stderr.at(-1)}`
       : "";
-    return printable(`${assignment.name}, ${assignment.column}: ${prefix}${sentence}.${last}`);
+    return printable(
+      `${submission.name}, ${submission.column}: ${prefix}${sentence}.${stderrNote}`,
+    );
   });
   return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
 }

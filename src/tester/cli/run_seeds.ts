@@ -69,7 +69,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   });
   using signals = catchSignals({ terminal });
   void stopAtEndOfInput().then(() => signals.interrupt()); // Only happens under --grade.
-  using limit = timeLimit(test.maxTimeMs);
+  using limit = startTimeLimit(test.maxTimeMs);
   const stop = AbortSignal.any([signals.stop, limit.signal]);
   const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
   terminal.print(
@@ -77,34 +77,38 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       `${describeSize(test)}, ${seeds}.`,
   );
 
-  const { counts, shown } = await trySeeds(test, run, jobs, stop, terminal);
-  const done = counts.right + counts.wrong + counts.inconclusive;
-  const isCutShort = counts.wrong === 0 && done < runs;
-  const verdict = isCutShort ? "inconclusive" : shown!.verdict;
-  const [first, ...more] = isCutShort
-    ? [describeInterruption(test, done, signals.caught === null)]
-    : describeVerdict(shown!, counts);
-  if (shown !== null) printTables(shown, terminal);
+  const { counts, shown: representative } = await trySeeds(test, run, jobs, stop, terminal);
+  const completedRuns = counts.right + counts.wrong + counts.inconclusive;
+  const isInterrupted = counts.wrong === 0 && completedRuns < runs;
+  const verdict = isInterrupted ? "inconclusive" : representative!.verdict;
+  const [firstLine, ...moreLines] = isInterrupted
+    ? [describeInterruption(test, completedRuns, signals.caught === null)]
+    : describeVerdict(representative!, counts);
+  if (representative !== null) printTables(representative, terminal);
   terminal.result(
-    [`${styleVerdict(verdict, terminal, capitalize(verdict))}: ${first}`, ...more].join("\n"),
+    [`${styleVerdict(verdict, terminal, capitalize(verdict))}: ${firstLine}`, ...moreLines].join(
+      "\n",
+    ),
   );
-  if (!isCutShort && verdict !== "right") terminal.result(repeatLines(shown!.test));
+  if (!isInterrupted && verdict !== "right") {
+    terminal.result(describeHowToRepeat(representative!.test));
+  }
 
   let shrunk: ShrinkResult | null = null;
   if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
     isSingleRun = false;
-    shrunk = await shrinkAndPrint(shown!, run, jobs, stop, terminal);
+    shrunk = await shrinkAndPrint(representative!, run, jobs, stop, terminal);
   }
   terminal.event({
     event: "verdict",
     workload: test.workload,
     verdict,
-    runs: done,
+    runs: completedRuns,
     inconclusiveRuns: counts.inconclusive,
-    ...reasonFields(isCutShort ? null : shown),
-    ...isCutShort && { sentence: first!.slice(0, -1) },
-    seed: shown?.test.seed ?? seed,
-    command: testCommandLine(shown?.test ?? test),
+    ...reasonFields(isInterrupted ? null : representative),
+    ...isInterrupted && { sentence: firstLine!.slice(0, -1) },
+    seed: representative?.test.seed ?? seed,
+    command: testCommandLine(representative?.test ?? test),
     smallest: shrunk && {
       ...reasonFields(shrunk.smallest),
       command: testCommandLine(shrunk.smallest.test),
@@ -112,7 +116,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
       failures: shrunk.failures,
     },
   });
-  const reported = shrunk?.smallest ?? shown;
+  const reported = shrunk?.smallest ?? representative;
   if (report !== undefined && reported !== null) {
     const { testReport } = await import("./test_report.ts");
     const summary = `${capitalize(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
@@ -121,7 +125,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   return signals.exitCode(EXIT_CODES[verdict]);
 }
 
-/** @throws {UsageError} if there is no such program. */
+/** Throws a `UsageError` with advice if the program doesn't exist. */
 async function checkCommandExists(command: string): Promise<void> {
   try {
     await findCommand(command);
@@ -136,7 +140,7 @@ async function checkCommandExists(command: string): Promise<void> {
   }
 }
 
-function timeLimit(ms: number | undefined): Disposable & { readonly signal: AbortSignal } {
+function startTimeLimit(ms: number | undefined): Disposable & { readonly signal: AbortSignal } {
   const limit = new AbortController();
   if (ms !== undefined) void pause(ms, limit.signal).then(() => limit.abort());
   return { signal: limit.signal, [Symbol.dispose]: () => limit.abort() };
@@ -151,26 +155,33 @@ async function trySeeds(
 ): Promise<Tally> {
   const { runs = 1 } = test;
   const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, shown: null };
-  const ranks: readonly (Verdict | undefined)[] = [undefined, "inconclusive", "right", "wrong"];
+  const displayPriority: readonly (Verdict | undefined)[] = [
+    undefined,
+    "inconclusive",
+    "right",
+    "wrong",
+  ];
   const showProgress = () => {
     const { right, inconclusive } = tally.counts;
     if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, none wrong so far`);
   };
   showProgress();
-  await findInParallel(Array(runs).keys(), jobs, stop, async (number, stop) => {
-    const checked = await run(withSeed(test, (test.seed + number) % 2 ** 32), stop);
-    if (checked === null) return null;
-    if (terminal.json) terminal.event(testRunEvent(checked));
-    tally.counts[checked.verdict]++;
-    if (ranks.indexOf(checked.verdict) > ranks.indexOf(tally.shown?.verdict)) tally.shown = checked;
+  await findInParallel(Array(runs).keys(), jobs, stop, async (seedOffset, stop) => {
+    const checkedRun = await run(withSeed(test, (test.seed + seedOffset) % 2 ** 32), stop);
+    if (checkedRun === null) return null;
+    if (terminal.json) terminal.event(testRunEvent(checkedRun));
+    tally.counts[checkedRun.verdict]++;
+    if (
+      displayPriority.indexOf(checkedRun.verdict) > displayPriority.indexOf(tally.shown?.verdict)
+    ) tally.shown = checkedRun;
     showProgress();
-    return checked.verdict === "wrong" ? checked : null;
+    return checkedRun.verdict === "wrong" ? checkedRun : null;
   });
   terminal.progress("");
   if (runs > 1 && tally.shown !== null) {
-    const done = sum(Object.values(tally.counts));
+    const completedRuns = sum(Object.values(tally.counts));
     terminal.print(
-      `After ${plural(done, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
+      `After ${plural(completedRuns, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
     );
   }
   return tally;
@@ -198,42 +209,47 @@ function describePhase(phase: Phase, { requests, endedAt, healedAt }: RunRecord)
 
 function describeInterruption(
   { runs = 1, maxTimeMs }: TestSpec,
-  done: number,
+  completedRuns: number,
   isTimedOut: boolean,
 ): string {
   const reason = isTimedOut
     ? `its time limit of ${formatDuration(maxTimeMs!)} was reached`
     : "it was interrupted";
-  return `${reason} after ${done} of ${plural(runs, "run")}.`;
+  return `${reason} after ${completedRuns} of ${plural(runs, "run")}.`;
 }
 
 /** Returns the lines that follow the verdict word. */
-function describeVerdict(shown: CheckedRun, { right, inconclusive }: Tally["counts"]): string[] {
-  if (shown.verdict !== "right") return explainFailure(shown);
-  const held = shown.findings.filter(({ isPromised }) => isPromised).map(({ property }) => property)
+function describeVerdict(
+  representative: CheckedRun,
+  { right, inconclusive }: Tally["counts"],
+): string[] {
+  if (representative.verdict !== "right") return explainFailure(representative);
+  const satisfied = representative.findings.filter(({ isPromised }) => isPromised).map((
+    { property },
+  ) => property)
     .filter((property) => property !== "protocol" && property !== "availability");
   const runs = right + inconclusive === 1 ? "this run" : plural(right, "run");
-  const others = inconclusive === 0
+  const inconclusiveNote = inconclusive === 0
     ? ""
     : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
-  return [`${nameList(held)} held in ${runs}${others}.`];
+  return [`${nameList(satisfied)} held in ${runs}${inconclusiveNote}.`];
 }
 
-function repeatLines(test: TestSpec): string {
+function describeHowToRepeat(test: TestSpec): string {
   return `To repeat it, as closely as real processes allow:\n  ${printable(testCommandLine(test))}`;
 }
 
 async function shrinkAndPrint(
-  failed: CheckedRun,
+  failedRun: CheckedRun,
   run: Runner,
   jobs: number,
   stop: AbortSignal,
   terminal: Terminal,
 ): Promise<ShrinkResult | null> {
   // A failure before the first request can't be shrunk.
-  if (failed.record.requests.length === 0) return null;
+  if (failedRun.record.requests.length === 0) return null;
   terminal.print("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
-  const shrunk = await shrink(failed, {
+  const shrunk = await shrink(failedRun, {
     run,
     jobs,
     stop,
@@ -247,11 +263,11 @@ async function shrinkAndPrint(
   }
   const { smallest, runs, repeats, failures } = shrunk;
   const requestCount = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
-  const [first, ...more] = explainFailure(smallest);
+  const [firstLine, ...moreLines] = explainFailure(smallest);
   terminal.result([
     `The smallest of ${plural(runs, "run")} has ${plural(smallest.record.nodes, "node")} and ` +
-    `${plural(requestCount, "request")}: ${first}`,
-    ...more,
+    `${plural(requestCount, "request")}: ${firstLine}`,
+    ...moreLines,
     repeats === 0
       ? "It may not fail each time:"
       : `It failed again in ${failures} of ${repeats} repeats:`,

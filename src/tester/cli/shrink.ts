@@ -33,14 +33,13 @@ export interface ShrinkResult {
   readonly failures: number;
 }
 
-/** The time limit of a search. */
-const SEARCH_MS = 60_000;
+const SEARCH_TIMEOUT_MS = 60_000;
 /**
  * The smallest run must fail in half of `REPEATS` runs. Otherwise larger ones are tried, up to
- * `CANDIDATES_MAX` in all.
+ * `MAX_CANDIDATES` in all.
  */
 const REPEATS = 4;
-const CANDIDATES_MAX = 3;
+const MAX_CANDIDATES = 3;
 
 /**
  * Nodes that never converge would use up all of `--settle` in each run, so the search first allows
@@ -50,33 +49,33 @@ const QUICK_SETTLE_MS = 1000;
 
 /** Shrinks a run. Returns null if no smaller one fails. */
 export async function shrink(
-  failed: CheckedRun,
+  failedRun: CheckedRun,
   options: ShrinkOptions,
 ): Promise<ShrinkResult | null> {
   const { jobs, stop, onProgress } = options;
-  const { settleMs } = failed.test;
+  const { settleMs } = failedRun.test;
   let runs = 0;
-  let found: CheckedRun[] = [];
-  const fails: Runner = async (test, stop) => {
+  let smallerRuns: CheckedRun[] = [];
+  const runIfFailing: Runner = async (test, stop) => {
     const run = await options.run(test, stop);
-    if (run !== null) onProgress((found.at(-1) ?? failed).test, ++runs);
-    return run !== null && failureSignature(run) === failureSignature(failed) ? run : null;
+    if (run !== null) onProgress((smallerRuns.at(-1) ?? failedRun).test, ++runs);
+    return run !== null && failureSignature(run) === failureSignature(failedRun) ? run : null;
   };
-  const isSlow = failed.reason!.mayResolve && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
+  const isSlow = failedRun.reason!.mayResolve && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
   for (const searchSettleMs of isSlow ? [QUICK_SETTLE_MS, settleMs] : [settleMs]) {
-    const start = { ...failed, test: { ...failed.test, settleMs: searchSettleMs } };
-    found = [];
-    for await (const smaller of search(start, fails, jobs, stop)) found.push(smaller);
-    if (found.length === 0) return null;
-    for (const { test } of found.toReversed().slice(0, CANDIDATES_MAX)) {
-      const failures = await repeat({ ...test, settleMs }, fails, jobs, stop);
+    const start = { ...failedRun, test: { ...failedRun.test, settleMs: searchSettleMs } };
+    smallerRuns = [];
+    for await (const smaller of search(start, runIfFailing, jobs, stop)) smallerRuns.push(smaller);
+    if (smallerRuns.length === 0) return null;
+    for (const { test } of smallerRuns.toReversed().slice(0, MAX_CANDIDATES)) {
+      const failures = await repeat({ ...test, settleMs }, runIfFailing, jobs, stop);
       if (2 * failures.length >= REPEATS && !stop.aborted) {
         return { smallest: failures[0]!, runs, repeats: REPEATS, failures: failures.length };
       }
     }
     // This result is unconfirmed, so return it only if the search used the full `--settle`.
     if (searchSettleMs === settleMs) {
-      return { smallest: found.at(-1)!, runs, repeats: 0, failures: 0 };
+      return { smallest: smallerRuns.at(-1)!, runs, repeats: 0, failures: 0 };
     }
   }
   return null;
@@ -85,13 +84,13 @@ export async function shrink(
 /** Repeats a test and returns the runs that failed. */
 async function repeat(
   test: SeededTest,
-  fails: Runner,
+  runIfFailing: Runner,
   jobs: number,
   stop: AbortSignal,
 ): Promise<CheckedRun[]> {
   const failures: CheckedRun[] = [];
   await findInParallel(Array(REPEATS).keys(), jobs, stop, async (_, stop) => {
-    const run = await fails(test, stop);
+    const run = await runIfFailing(test, stop);
     if (run !== null) failures.push(run);
     return null;
   });
@@ -106,35 +105,42 @@ function failureSignature({ verdict, reason, record }: CheckedRun): string {
 /** Yields ever smaller runs that fail. */
 async function* search(
   start: CheckedRun,
-  fails: Runner,
+  runIfFailing: Runner,
   jobs: number,
   stop: AbortSignal,
 ): AsyncGenerator<CheckedRun> {
-  const done = new AbortController();
-  void pause(SEARCH_MS, AbortSignal.any([stop, done.signal])).then(() => done.abort());
+  const searchTimeout = new AbortController();
+  void pause(SEARCH_TIMEOUT_MS, AbortSignal.any([stop, searchTimeout.signal])).then(() =>
+    searchTimeout.abort()
+  );
   /**
    * The tests that passed, and the changes that produced them. Those changes are tried last from
    * then on.
    */
-  const passed = new Set<string>();
-  const fruitless = new Set<string>();
-  const keyOf = (test: SeededTest) => testArgs(test).join(" ");
+  const passedTests = new Set<string>();
+  const ineffectiveChanges = new Set<string>();
+  const testKey = (test: SeededTest) => testArgs(test).join(" ");
   try {
     for (let run: CheckedRun | null = start;;) {
       const tests: [string, SeededTest][] = [...smallerTests(run.test, run.reason!.witness!)]
-        .filter(([, test]) => !passed.has(keyOf(test)))
-        .sort(([a], [b]) => Number(fruitless.has(a)) - Number(fruitless.has(b)));
-      run = await findInParallel(tests, jobs, done.signal, async ([change, test], stop) => {
-        const failure = await fails(test, stop) && await fails(test, stop);
-        if (failure !== null || stop.aborted) return failure;
-        passed.add(keyOf(test));
-        fruitless.add(change);
-        return null;
-      });
+        .filter(([, test]) => !passedTests.has(testKey(test)))
+        .sort(([a], [b]) => Number(ineffectiveChanges.has(a)) - Number(ineffectiveChanges.has(b)));
+      run = await findInParallel(
+        tests,
+        jobs,
+        searchTimeout.signal,
+        async ([change, test], stop) => {
+          const failure = await runIfFailing(test, stop) && await runIfFailing(test, stop);
+          if (failure !== null || stop.aborted) return failure;
+          passedTests.add(testKey(test));
+          ineffectiveChanges.add(change);
+          return null;
+        },
+      );
       if (run === null) return;
       yield run;
     }
   } finally {
-    done.abort();
+    searchTimeout.abort();
   }
 }

@@ -12,8 +12,11 @@ export interface FailureLocation {
   readonly at: Millis;
 }
 
-/** In a shorter run, a brief load spike on the machine would decide which requests are sent. */
-const TIME_MIN_MS = 50;
+/**
+ * The shortest run to try. In a shorter one, a brief load spike on the machine would decide which
+ * requests are sent.
+ */
+const MIN_TIME_MS = 50;
 
 /** With this many nodes or fewer, try removing each one in turn. */
 const FEW_NODES = 5;
@@ -25,50 +28,66 @@ export function smallerTests(run: SeededTest, failure: FailureLocation): Map<str
   const { nodes, rate, timeMs } = testSize(run);
   const test = { ...run, timeMs };
   const tests = new Map<string, SeededTest>();
-  const offer = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
-    if (isSmaller && isPossible({ ...test, ...change })) tests.set(name, { ...test, ...change });
+  const addCandidate = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
+    if (isSmaller && isValidTest({ ...test, ...change })) tests.set(name, { ...test, ...change });
   };
-  const untilMs = Math.max(TIME_MIN_MS, Math.ceil(1.1 * failure.at / 10) * 10 + 10);
-  offer("end sooner", failure.at >= 0 && untilMs < 0.8 * timeMs, truncate(test, untilMs));
-  offer("no faults", firstFaultOption(test) !== null, NO_PLAN);
-  offer("steady links", Object.keys(test.link ?? {}).some((knob) => knob !== "delayMs"), {
-    link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
-  });
+  const untilMs = Math.max(MIN_TIME_MS, Math.ceil(1.1 * failure.at / 10) * 10 + 10);
+  addCandidate("end sooner", failure.at >= 0 && untilMs < 0.8 * timeMs, truncate(test, untilMs));
+  addCandidate("no faults", firstFaultOption(test) !== null, NO_PLAN);
+  addCandidate(
+    "steady links",
+    Object.keys(test.link ?? {}).some((linkOption) => linkOption !== "delayMs"),
+    {
+      link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
+    },
+  );
   const leadMs = firstFaultAt(test) - Math.ceil((timeMs - firstFaultAt(test)) / 2);
-  offer("faults sooner", leadMs > 0.1 * timeMs, mapTimes(test, (ms) => ms - leadMs));
-  // Keep the nodes that show the violation longest, and remove those that crash first.
+  addCandidate("faults sooner", leadMs > 0.1 * timeMs, mapTimes(test, (ms) => ms - leadMs));
+  // Remove crashing nodes first, and the nodes that show the violation last.
   const crashes = (node: number) => Number(test.crashes.some(({ process }) => process === node));
-  const all = [...Array(nodes).keys()].sort((a, other) => crashes(a) - crashes(other));
-  const ranked = [...new Set([...failure.nodes, ...all])];
+  const allNodes = [...Array(nodes).keys()].sort((a, b) => crashes(a) - crashes(b));
+  const ranked = [...new Set([...failure.nodes, ...allNodes])];
   for (const count of new Set([1, 2, 3, Math.ceil(nodes / 2), nodes - 1])) {
-    offer(`${count} nodes`, count > 0 && count < nodes, restrictTo(test, ranked.slice(0, count)));
+    addCandidate(
+      `${count} nodes`,
+      count > 0 && count < nodes,
+      restrictTo(test, ranked.slice(0, count)),
+    );
   }
   for (const factor of [8, 2]) {
     const hasRequests = rate * timeMs / 1000 >= 1;
-    offer(
+    addCandidate(
       `time / ${factor}`,
-      hasRequests && timeMs >= TIME_MIN_MS * factor,
+      hasRequests && timeMs >= MIN_TIME_MS * factor,
       mapTimes(test, (ms) => Math.round(ms / factor)),
     );
-    offer(`rate / ${factor}`, hasRequests && rate >= factor, { rate: Math.round(rate / factor) });
+    addCandidate(`rate / ${factor}`, hasRequests && rate >= factor, {
+      rate: Math.round(rate / factor),
+    });
   }
-  for (const knob of Object.keys(test.link ?? {})) {
-    const others = Object.entries(test.link!).filter(([other]) => other !== knob);
-    offer(`no ${knob}`, true, { link: others.length > 0 ? Object.fromEntries(others) : undefined });
+  for (const linkOption of Object.keys(test.link ?? {})) {
+    const remainingOptions = Object.entries(test.link!).filter(([other]) => other !== linkOption);
+    addCandidate(`no ${linkOption}`, true, {
+      link: remainingOptions.length > 0 ? Object.fromEntries(remainingOptions) : undefined,
+    });
   }
   // Tried late, because fixed delays make a run more reproducible.
-  offer("no regions", test.topology !== undefined, { topology: undefined });
-  for (const [name, plan] of withoutOneFault(test)) offer(name, true, plan);
-  for (const node of nodes <= FEW_NODES ? all : []) {
-    offer(`no node ${node}`, nodes > 1, restrictTo(test, all.filter((other) => other !== node)));
+  addCandidate("no regions", test.topology !== undefined, { topology: undefined });
+  for (const [name, plan] of withoutOneFault(test)) addCandidate(name, true, plan);
+  for (const node of nodes <= FEW_NODES ? allNodes : []) {
+    addCandidate(
+      `no node ${node}`,
+      nodes > 1,
+      restrictTo(test, allNodes.filter((other) => other !== node)),
+    );
   }
-  offer("default clients", test.clients !== undefined && test.clients > 2 * nodes, {
+  addCandidate("default clients", test.clients !== undefined && test.clients > 2 * nodes, {
     clients: undefined,
   });
   return tests;
 }
 
-function isPossible(test: SeededTest): boolean {
+function isValidTest(test: SeededTest): boolean {
   try {
     checkTest(test);
   } catch (error) {
@@ -88,14 +107,17 @@ function truncate(
   ) =>
     intervals.filter(({ fromMs }) => fromMs < timeMs)
       .map((interval) => ({ ...interval, untilMs: Math.min(interval.untilMs, timeMs) }));
-  const early = crashes.filter(({ atMs }) => atMs < timeMs);
-  const following = early.flatMap((crash) => restartAfter(restarts, crash) ?? []);
+  const earlyCrashes = crashes.filter(({ atMs }) => atMs < timeMs);
+  const matchingRestarts = earlyCrashes.flatMap((crash) => restartAfter(restarts, crash) ?? []);
   return {
     timeMs,
-    crashes: early,
+    crashes: earlyCrashes,
     stops: clip(stops),
     cuts: clip(cuts),
-    restarts: following.map(({ process, atMs }) => ({ process, atMs: Math.min(atMs, timeMs) })),
+    restarts: matchingRestarts.map(({ process, atMs }) => ({
+      process,
+      atMs: Math.min(atMs, timeMs),
+    })),
   };
 }
 
@@ -113,12 +135,16 @@ function mapTimes(
   test: SeededTest & { timeMs: Millis },
   scale: (ms: Millis) => Millis,
 ): Partial<SeededTest> {
-  const moments = (all: FaultPlan["crashes"]) =>
-    all.map((fault) => ({ ...fault, atMs: scale(fault.atMs) }));
+  const moments = (faults: FaultPlan["crashes"]) =>
+    faults.map((fault) => ({ ...fault, atMs: scale(fault.atMs) }));
   const intervals = <Interval extends { fromMs: Millis; untilMs: Millis }>(
-    all: readonly Interval[],
+    faults: readonly Interval[],
   ) =>
-    all.map((fault) => ({ ...fault, fromMs: scale(fault.fromMs), untilMs: scale(fault.untilMs) }))
+    faults.map((fault) => ({
+      ...fault,
+      fromMs: scale(fault.fromMs),
+      untilMs: scale(fault.untilMs),
+    }))
       .filter(({ fromMs, untilMs }) => fromMs < untilMs);
   return {
     timeMs: scale(test.timeMs),
@@ -131,17 +157,19 @@ function mapTimes(
 
 /** Restricts the run to these nodes, renumbered from 0. */
 function restrictTo(test: SeededTest, nodes: readonly number[]): Partial<SeededTest> {
-  const kept = nodes.toSorted((a, b) => a - b);
+  const keptNodes = nodes.toSorted((a, b) => a - b);
   const renumber = <Fault extends { process: number }>(faults: readonly Fault[]) =>
-    faults.map((fault) => ({ ...fault, process: kept.indexOf(fault.process) }))
+    faults.map((fault) => ({ ...fault, process: keptNodes.indexOf(fault.process) }))
       .filter(({ process }) => process >= 0);
   const cuts = test.cuts.map((cut) => ({
     ...cut,
-    parts: cut.parts.map((part) => part.map((node) => kept.indexOf(node)).filter((n) => n >= 0))
+    parts: cut.parts.map((part) =>
+      part.map((node) => keptNodes.indexOf(node)).filter((n) => n >= 0)
+    )
       .filter(({ length }) => length > 0),
   }));
   return {
-    nodes: kept.length,
+    nodes: keptNodes.length,
     cuts: cuts.filter(({ parts }) => parts.length > 1),
     crashes: renumber(test.crashes),
     restarts: renumber(test.restarts),

@@ -43,12 +43,14 @@ export const command: Command<TestOptions> = {
     "test --grade class.txt --runs 5 --report pages": "grade all programs of a class",
   },
   check({ workload, command, grade, trace, runs = 1 }, args) {
-    const stray = findStrayArgument(command, args);
-    if (stray !== undefined) {
-      throw new UsageError(`unexpected ${quote(stray)} before --: the whole command goes after it`);
+    const strayArgument = findStrayArgument(command, args);
+    if (strayArgument !== undefined) {
+      throw new UsageError(
+        `unexpected ${quote(strayArgument)} before --: the whole command goes after it`,
+      );
     }
     if (trace && (grade !== undefined || runs > 1)) {
-      throw new UsageError(`--trace: is for one run, not for ${grade ? "--grade" : "--runs"}`);
+      throw new UsageError(`--trace: can't be used with ${grade ? "--grade" : "--runs"}`);
     }
     if (grade !== undefined) {
       if (command.length > 0) throw new UsageError("--grade: the commands come from the file");

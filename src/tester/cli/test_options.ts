@@ -1,8 +1,8 @@
 /**
  * The options of `mpcomm test`, their defaults, and their conversion back to arguments.
  *
- * No parser has a default, so that a class file can add to the command line's options, and so that
- * the command that repeats a run names only the relevant ones.
+ * No parser has a default, so that a roster can add to the command line's options, and so that the
+ * command that repeats a run names only the relevant ones.
  */
 
 import { merge, object } from "@optique/core/constructs";
@@ -37,7 +37,7 @@ import {
 import { FAULT_KINDS } from "./draw_faults.ts";
 
 const HOUR_MS = 3_600_000;
-const RATE_MAX = 100_000;
+const MAX_RATE = 100_000;
 
 export const DEFAULTS = {
   nodes: 5,
@@ -53,11 +53,11 @@ export const DEFAULTS = {
   neighbours: "grid",
 } as const;
 
-/** `echo` is meant for a first try, and nothing excuses a missing answer there. */
+/** `echo` is a first smoke test, in which every request must be answered. */
 export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const;
 
 /** The name and the value parser of each option, by field. */
-const VALUES = {
+const OPTION_PARSERS = {
   nodes: ["--nodes", wholeNumber("N", { min: 1, max: NODES_MAX })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: CLIENTS_MAX })],
   rate: ["--rate", requestRate()],
@@ -94,7 +94,7 @@ const VALUES = {
   maxTimeMs: ["--max-time", duration({ minMs: 100, maxMs: 24 * HOUR_MS })],
 } as const;
 
-function declare<T>(
+function declareOption<T>(
   [name, value]: readonly [OptionName, ValueParser<"sync", T>],
   description: string,
 ) {
@@ -103,28 +103,31 @@ function declare<T>(
 
 /** The options, grouped as in the help. */
 export const loadOptions = object("Requests", {
-  nodes: declare(VALUES.nodes, "How many copies of the program to run (default: 5; for echo, 1)"),
-  clients: declare(
-    VALUES.clients,
+  nodes: declareOption(
+    OPTION_PARSERS.nodes,
+    "How many copies of the program to run (default: 5; for echo, 1)",
+  ),
+  clients: declareOption(
+    OPTION_PARSERS.clients,
     "How many clients, each with one request at a time (default: two for each node; multicast " +
       "uses one)",
   ),
-  rate: declare(VALUES.rate, "Requests per second, over all clients (default: 100)"),
-  timeMs: declare(
-    VALUES.timeMs,
+  rate: declareOption(OPTION_PARSERS.rate, "Requests per second, over all clients (default: 100)"),
+  timeMs: declareOption(
+    OPTION_PARSERS.timeMs,
     "How long clients send requests (default: 5s, or until the last planned fault; for echo, " +
       "300ms)",
   ),
-  neighbours: declare(
-    VALUES.neighbours,
+  neighbours: declareOption(
+    OPTION_PARSERS.neighbours,
     `With broadcast, the neighbours suggested to nodes: ${NEIGHBOURHOODS.join(", ")} (default: ` +
       "grid)",
   ),
 });
 
 export const claimOptions = object("What the program claims", {
-  order: declare(
-    VALUES.order,
+  order: declareOption(
+    OPTION_PARSERS.order,
     "With multicast: reliable (no order), fifo, causal (includes fifo) or total, or several, such " +
       "as causal,total (default: total)",
   ),
@@ -132,64 +135,64 @@ export const claimOptions = object("What the program claims", {
     ["--uniform"],
     "A node's deliveries, reads and acknowledgements count even if it crashes permanently",
   ),
-  isolation: declare(
-    VALUES.isolation,
+  isolation: declareOption(
+    OPTION_PARSERS.isolation,
     `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: the last)`,
   ),
-  availability: declare(
-    VALUES.availability,
+  availability: declareOption(
+    OPTION_PARSERS.availability,
     "The share of requests to running nodes that must succeed (default: a tenth, or the run is " +
       "inconclusive; for echo, 100%)",
   ),
-  timeoutMs: declare(
-    VALUES.timeoutMs,
+  timeoutMs: declareOption(
+    OPTION_PARSERS.timeoutMs,
     "How long an answer may take; init gets at least twice as long (default: 5s)",
   ),
-  settleMs: declare(
-    VALUES.settleMs,
+  settleMs: declareOption(
+    OPTION_PARSERS.settleMs,
     "How long nodes may still differ after requests and faults have ended (default: 10s)",
   ),
 });
 
 export const faultOptions = object("Faults", {
-  topology: declare(
-    VALUES.topology,
+  topology: declareOption(
+    OPTION_PARSERS.topology,
     "Assign the nodes to regions in turn: aws-2020, lan or a file",
   ),
   link: linkOption("Delay, loss and other faults of the links between nodes"),
   cuts: faultListOption(
-    ...VALUES.cuts,
+    ...OPTION_PARSERS.cuts,
     "Cut nodes off from each other: with 0,1/2,3,4@2s-4s, n0 and n1 reach none of the others. " +
       "This and the next three may be lists, or be given several times",
   ),
-  crashes: faultListOption(...VALUES.crashes, "Kill a node, as by kill -9, such as 2@3s"),
+  crashes: faultListOption(...OPTION_PARSERS.crashes, "Kill a node, as by kill -9, such as 2@3s"),
   restarts: faultListOption(
-    ...VALUES.restarts,
+    ...OPTION_PARSERS.restarts,
     "Restart a killed node, such as 2@4s. It keeps its files in the folder $MPCOMM_DATA",
   ),
-  stops: faultListOption(...VALUES.stops, "Pause a node, as by SIGSTOP, such as 2@1s-3s"),
-  faults: declare(
-    VALUES.faults,
+  stops: faultListOption(...OPTION_PARSERS.stops, "Pause a node, as by SIGSTOP, such as 2@1s-3s"),
+  faults: declareOption(
+    OPTION_PARSERS.faults,
     "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
       "permanently), restart",
   ),
 });
 
 export const runOptions = object("Runs", {
-  seed: declare(
-    VALUES.seed,
-    "Seed for requests, faults and the fate of each message (default: a new one, which is printed)",
+  seed: declareOption(
+    OPTION_PARSERS.seed,
+    "Seed for requests, faults and network behaviour (default: a new one, which is printed)",
   ),
-  runs: declare(
-    VALUES.runs,
+  runs: declareOption(
+    OPTION_PARSERS.runs,
     "Try up to K seeds, and shrink the first run that fails (default: one run)",
   ),
-  memoryBytes: declare(
-    VALUES.memoryBytes,
+  memoryBytes: declareOption(
+    OPTION_PARSERS.memoryBytes,
     "How much memory a node may use, including its children (default: 1GiB)",
   ),
-  maxTimeMs: declare(
-    VALUES.maxTimeMs,
+  maxTimeMs: declareOption(
+    OPTION_PARSERS.maxTimeMs,
     "Time limit for all runs of a program (default: none; with --grade, 10m)",
   ),
 });
@@ -281,14 +284,14 @@ export function isGiven(value: unknown): boolean {
 
 /** Returns the command-line name of an option. */
 export function optionName(field: keyof TestFlags): string {
-  return field === "uniform" ? "--uniform" : VALUES[field][0];
+  return field === "uniform" ? "--uniform" : OPTION_PARSERS[field][0];
 }
 
 /** Formats options as command-line arguments. */
 export function formatFlags(flags: Partial<TestFlags>): string[] {
-  const args = Object.entries(VALUES).flatMap(([field, [name, kind]]) => {
-    const value = flags[field as keyof typeof VALUES];
-    return isGiven(value) ? [name, kind.format(value as never)] : [];
+  const args = Object.entries(OPTION_PARSERS).flatMap(([field, [name, parser]]) => {
+    const value = flags[field as keyof typeof OPTION_PARSERS];
+    return isGiven(value) ? [name, parser.format(value as never)] : [];
   });
   return flags.uniform ? [...args, "--uniform"] : args;
 }
@@ -298,14 +301,18 @@ export function testArgs(test: TestSpec, ...extra: readonly string[]): string[] 
   return ["test", test.workload, ...formatFlags(test), ...extra, "--", ...test.command];
 }
 
-/** Also accepts n2 for 2. */
-function withNodeNames<T>(kind: ValueParser<"sync", T>) {
-  return withSynonym(kind, /\bn(?=\d)/g, "");
+/** Wraps a parser so that it also accepts n2 for 2. */
+function withNodeNames<T>(parser: ValueParser<"sync", T>) {
+  return withSynonym(parser, /\bn(?=\d)/g, "");
 }
 
-/** Also accepts a synonym, such as Maelstrom's term. */
-function withSynonym<T>(kind: ValueParser<"sync", T>, synonym: string | RegExp, canonical: string) {
-  return { ...kind, parse: (text: string) => kind.parse(text.replace(synonym, canonical)) };
+/** Wraps a parser so that it also accepts a synonym, such as Maelstrom's term. */
+function withSynonym<T>(
+  parser: ValueParser<"sync", T>,
+  synonym: string | RegExp,
+  canonical: string,
+) {
+  return { ...parser, parse: (text: string) => parser.parse(text.replace(synonym, canonical)) };
 }
 
 /** Parses `100`, as in Maelstrom, or `100/s`. */
@@ -315,8 +322,8 @@ function requestRate(): ValueParser<"sync", number> {
     example: "1",
     parse(text) {
       const rate = Number(/^(\d{1,6}(?:\.\d{1,3})?)(?:\/s)?$/.exec(text)?.[1]);
-      if (rate <= RATE_MAX) return rate;
-      throw new RangeError(`expected a number from 0 to ${RATE_MAX}, got ${quote(text)}`);
+      if (rate <= MAX_RATE) return rate;
+      throw new RangeError(`expected a number from 0 to ${MAX_RATE}, got ${quote(text)}`);
     },
     format: String,
   });

@@ -26,8 +26,7 @@ import type { CheckedRun } from "./checked_run.ts";
 import { testArgs, type TestSpec } from "./test_options.ts";
 import { testSize } from "./test_settings.ts";
 
-/** How much of a message `--trace` prints. */
-const TRACED_LENGTH = 400;
+const MAX_TRACED_LENGTH = 400;
 
 /** Returns the command line that runs a test. */
 export function testCommandLine(test: TestSpec, ...extra: readonly string[]): string {
@@ -123,8 +122,8 @@ export function styleVerdict(verdict: Verdict, terminal: Terminal, word: string 
 
 /** Formats a finding as a full sentence: "fifo was violated: ...". */
 function describeFinding({ property, outcome, sentence }: Finding): string {
-  const isPlain = outcome === "inconclusive" || property === "protocol";
-  return withFullStop(isPlain ? sentence! : `${property} was violated: ${sentence}`);
+  const needsNoPrefix = outcome === "inconclusive" || property === "protocol";
+  return withFullStop(needsNoPrefix ? sentence! : `${property} was violated: ${sentence}`);
 }
 
 /** Returns the lines that explain a failure and give advice. */
@@ -157,19 +156,19 @@ function withFullStop(sentence: string): string {
 /** Prints each message when it arrives or is dropped, and each line of stderr. */
 export function tracer(
   terminal: Terminal,
-  timeOf: (at: number) => number | null,
+  toRunTime: (at: number) => number | null,
 ): TranscriptListener {
   const print = (at: number, text: string, event: Readonly<Record<string, unknown>>) => {
-    const atMs = timeOf(at);
+    const atMs = toRunTime(at);
     if (terminal.json) return terminal.event({ ...event, atMs });
     const time = atMs === null ? "start" : (atMs / 1000).toFixed(4);
     terminal.result(`${terminal.dim(time.padStart(8))}  ${printable(text)}`);
   };
   return {
-    onFlight({ from, to, body, endedAt, fate, isDuplicate }) {
-      const remark = fate !== "arrived" ? ` (${fate})` : isDuplicate ? " (again)" : "";
-      const event = { event: "message", from, to, body, fate, duplicate: isDuplicate };
-      print(endedAt, `${from} -> ${to}${remark} ${briefJson(body, TRACED_LENGTH)}`, event);
+    onFlight({ from, to, body, endedAt, fate: outcome, isDuplicate }) {
+      const suffix = outcome !== "arrived" ? ` (${outcome})` : isDuplicate ? " (again)" : "";
+      const event = { event: "message", from, to, body, fate: outcome, duplicate: isDuplicate };
+      print(endedAt, `${from} -> ${to}${suffix} ${briefJson(body, MAX_TRACED_LENGTH)}`, event);
     },
     onStderrLine({ node, at, text }) {
       const name = nodeName(node);

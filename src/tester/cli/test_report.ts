@@ -13,7 +13,7 @@ import { testRunReport } from "../report/test_run_report.ts";
 import type { CheckedRun } from "./checked_run.ts";
 import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
 
-/** @param verdictText The verdict, in sentences. */
+/** Builds the report. `verdictText` is the verdict, in sentences. */
 export async function testReport(
   run: CheckedRun,
   verdictText: readonly string[],
@@ -31,7 +31,7 @@ export async function testReport(
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
     summary: verdictText,
-    orders: hasDeliveries ? [await deliveryReport(run)] : [],
+    orders: hasDeliveries ? [await buildDeliveryReport(run)] : [],
     ring: null,
     gossip: null,
     persistent: null,
@@ -44,15 +44,15 @@ export async function testReport(
   };
 }
 
-async function deliveryReport({ test, record, findings }: CheckedRun): Promise<OrderReport> {
+async function buildDeliveryReport({ test, record, findings }: CheckedRun): Promise<OrderReport> {
   const { run, judgement } = checkDeliveries(record, test.uniform);
   const names = Array.from({ length: record.nodes }, (_, node) => nodeName(node));
-  const demanded = REPORTED_PROPERTIES.filter((name) =>
+  const requiredProperties = REPORTED_PROPERTIES.filter((name) =>
     findings.some(({ property, isPromised }) => property === name && isPromised)
   );
   const event = runEvent({
     order: "none",
-    demanded,
+    demanded: requiredProperties,
     peers: record.nodes,
     messagesPerPeer: 0,
     latencyOf: "last-delivery",
@@ -64,7 +64,7 @@ async function deliveryReport({ test, record, findings }: CheckedRun): Promise<O
   return {
     ...report,
     // This isn't one of mpcomm's orders, so the program's claims count as its promises.
-    event: { ...event, order: "Multicasts and deliveries", promised: demanded },
+    event: { ...event, order: "Multicasts and deliveries", promised: requiredProperties },
     verdicts: report.verdicts.map(({ isDemanded = false, ...verdict }) => (
       { ...verdict, isPromised: isDemanded }
     )),

@@ -36,7 +36,7 @@ const Stream = { links: 10, faults: 11 } as const;
 /** How long clients continue after the last planned fault, unless `--time` is given. */
 const AFTER_FAULTS_MS = 500;
 
-const EVENTUAL: readonly WorkloadName[] = [
+const EVENTUALLY_CONSISTENT: readonly WorkloadName[] = [
   "broadcast",
   "multicast",
   "g-set",
@@ -45,18 +45,18 @@ const EVENTUAL: readonly WorkloadName[] = [
   "kafka",
 ];
 
-/** The options that apply only to some workloads. */
-const ONLY_FOR: Readonly<Partial<Record<keyof TestFlags, readonly WorkloadName[]>>> = {
+/** The options that apply only to some workloads, with those workloads. */
+const APPLICABLE_WORKLOADS: Readonly<Partial<Record<keyof TestFlags, readonly WorkloadName[]>>> = {
   order: ["multicast"],
   neighbours: ["broadcast"],
   isolation: ["txn-rw-register", "txn-list-append"],
-  uniform: EVENTUAL,
+  uniform: EVENTUALLY_CONSISTENT,
 };
 
 /** Returns the given options that don't apply to a workload. */
 export function inapplicableFlags(flags: TestFlags, workload: WorkloadName): (keyof TestFlags)[] {
-  return (Object.keys(ONLY_FOR) as (keyof TestFlags)[])
-    .filter((field) => isGiven(flags[field]) && !ONLY_FOR[field]!.includes(workload));
+  return (Object.keys(APPLICABLE_WORKLOADS) as (keyof TestFlags)[])
+    .filter((field) => isGiven(flags[field]) && !APPLICABLE_WORKLOADS[field]!.includes(workload));
 }
 
 /** Returns the size of a test, with defaults filled in. */
@@ -65,13 +65,13 @@ export function testSize(
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
   const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
   const { nodes = defaults.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
-  const plannedMs = planEnd(test);
+  const plannedMs = planEndMs(test);
   const { timeMs = plannedMs < defaults.timeMs ? defaults.timeMs : plannedMs + AFTER_FAULTS_MS } =
     test;
   return { nodes, clients, rate: test.rate ?? DEFAULTS.rate, timeMs };
 }
 
-function planEnd({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
+function planEndMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
   const moments = [...crashes, ...restarts].map(({ atMs }) => atMs);
   return Math.max(0, ...moments, ...[...stops, ...cuts].map(({ untilMs }) => untilMs));
 }
@@ -80,42 +80,45 @@ function planEnd({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
 export function checkTest(test: TestSpec): void {
   const { workload, faults } = test;
   const { nodes, clients, rate, timeMs } = testSize(test);
-  const refuse = (text: string) => {
+  const reject = (text: string) => {
     throw new UsageError(text);
   };
   for (const field of inapplicableFlags(test, workload)) {
-    refuse(`${optionName(field)}: is for ${ONLY_FOR[field]!.join(", ")}, not for ${workload}`);
-  }
-  if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
-    refuse(
-      `--topology: is for regions; for the neighbours of nodes use --neighbours ${test.topology}`,
+    reject(
+      `${optionName(field)}: applies only to ${APPLICABLE_WORKLOADS[field]!.join(", ")}, not to ` +
+        `${workload}`,
     );
   }
-  if (clients < nodes) refuse(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
+  if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
+    reject(
+      `--topology: expects regions; for the neighbours of nodes use --neighbours ${test.topology}`,
+    );
+  }
+  if (clients < nodes) reject(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
   if (rate * timeMs / 1000 > REQUESTS_MAX) {
-    refuse(
+    reject(
       `--rate: a run has at most ${REQUESTS_MAX} requests: use a lower rate, or a shorter --time`,
     );
   }
-  if (planEnd(test) > timeMs) {
+  if (planEndMs(test) > timeMs) {
     const actual = formatDuration(timeMs);
-    const needed = formatDuration(planEnd(test));
-    refuse(`--time: after ${actual} the run is over, but faults are planned until ${needed}`);
+    const needed = formatDuration(planEndMs(test));
+    reject(`--time: after ${actual} the run is over, but faults are planned until ${needed}`);
   }
   if (faults !== undefined && firstFaultOption(test) !== null) {
-    refuse(`--faults: can't be used with ${firstFaultOption(test)}`);
+    reject(`--faults: can't be used with ${firstFaultOption(test)}`);
   }
   if (workload === "multicast" && (test.restarts.length > 0 || faults?.includes("restart"))) {
-    refuse(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);
+    reject(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);
   }
   try {
     checkPlan(test, nodes);
   } catch (error) {
     // The hint after the semicolon is about the numbering of peers, which doesn't apply to nodes.
-    refuse((error as Error).message.split("; ")[0]!);
+    reject((error as Error).message.split("; ")[0]!);
   }
   if (test.crashes.length - test.restarts.length >= nodes) {
-    refuse("--crash: no node would be left");
+    reject("--crash: no node would be left");
   }
 }
 
@@ -154,8 +157,8 @@ export function runSettings(test: SeededTest, topology: Topology | null): TestRu
   const size = testSize(test);
   const claims = testClaims(test);
   const linkSpec = (from: number, to: number) => {
-    const [a, b] = [from, to].map((each) =>
-      topology && regionOf(topology, each < size.nodes ? each : 0)
+    const [a, b] = [from, to].map((endpoint) =>
+      topology && regionOf(topology, endpoint < size.nodes ? endpoint : 0)
     );
     return combineLinks(topology?.link(a!, b!) ?? PERFECT_LINK, test.link ?? {});
   };
@@ -179,8 +182,8 @@ export function runSettings(test: SeededTest, topology: Topology | null): TestRu
     awaitsAll: claims.availability > 0,
     linkOf(from, to) {
       const spec = linkSpec(from, to);
-      const fate = new LinkModel(spec, new Random([seed, Stream.links, from, to]));
-      return { delayMs: spec.delayMs, next: () => fate.next() };
+      const linkModel = new LinkModel(spec, new Random([seed, Stream.links, from, to]));
+      return { delayMs: spec.delayMs, next: () => linkModel.next() };
     },
     interimVerdict: (record) => interimVerdict(record, claims),
   };

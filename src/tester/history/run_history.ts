@@ -33,7 +33,7 @@ export interface TranscriptData {
 /** The verdict on one property. */
 export interface Finding {
   readonly property: string;
-  /** Like the next two texts, a sentence without a full stop. */
+  /** `description`, `sentence` and `advice` are sentences without a full stop. */
   readonly description: string;
   /** Whether a violation fails the test. */
   readonly isPromised: boolean;
@@ -74,16 +74,21 @@ export function crashedNodes(
 /** Returns the faults that started before the run ended, in time order. */
 export function injectedFaults(record: RunRecord): FaultSpan[] {
   const { plan: { crashes, restarts, stops, cuts }, requests, endedAt } = record;
-  const span = (kind: FaultSpan["kind"], process: number | null, at: Millis, end = Infinity) => (
+  const createSpan = (
+    kind: FaultSpan["kind"],
+    process: number | null,
+    at: Millis,
+    end = Infinity,
+  ) => (
     { kind, process, links: [], at, end: end <= endedAt ? end : null }
   );
   const faults: FaultSpan[] = [
     ...crashes.map((crash) =>
-      span("crash", crash.process, crash.atMs, restartAfter(restarts, crash)?.atMs)
+      createSpan("crash", crash.process, crash.atMs, restartAfter(restarts, crash)?.atMs)
     ),
-    ...stops.map(({ process, fromMs, untilMs }) => span("pause", process, fromMs, untilMs)),
+    ...stops.map(({ process, fromMs, untilMs }) => createSpan("pause", process, fromMs, untilMs)),
     ...cuts.map((cut) => ({
-      ...span("cut", null, cut.fromMs, cut.untilMs),
+      ...createSpan("cut", null, cut.fromMs, cut.untilMs),
       links: linksBetween(cut.parts),
     })),
   ];

@@ -30,7 +30,13 @@ interface NodeChild {
 
 let mustInherit: boolean | undefined;
 
-/** Spawns a program with `extraEnv` added to the user's environment. */
+/**
+ * Spawns a program in a new session, with `extraEnv` added to the user's environment.
+ *
+ * This uses `node:child_process`, whose pipes have a round trip of 35 µs, against 60 µs for
+ * `Deno.Command`. But that module passes only text, and a variable that isn't UTF-8 can only be
+ * inherited. If there is such a variable, `Deno.Command` spawns the process instead.
+ */
 function spawnNode(command: string, args: string[], extraEnv: Variables): NodeChild {
   mustInherit ??= binaryVariables().length > 0;
   if (mustInherit) return new InheritingChild(command, args, extraEnv);
@@ -53,7 +59,7 @@ class InheritingChild extends EventEmitter implements NodeChild {
       child = startProgram(command, { args, env, detached: true, ...pipes });
     } catch (error) {
       this.stdin = this.stdout = this.stderr = new PassThrough();
-      queueMicrotask(() => this.emit("error", withCode(error as Error)));
+      queueMicrotask(() => this.emit("error", addErrorCode(error as Error)));
       return;
     }
     this.pid = child.pid;
@@ -75,7 +81,7 @@ class InheritingChild extends EventEmitter implements NodeChild {
 }
 
 /** Adds the `code` that `node:child_process` would give this spawn error. */
-function withCode(error: Error): Error {
+function addErrorCode(error: Error): Error {
   if (error instanceof Deno.errors.NotFound) return Object.assign(error, { code: "ENOENT" });
   if (error instanceof Deno.errors.PermissionDenied) {
     return Object.assign(error, { code: "EACCES" });
@@ -101,13 +107,13 @@ export interface NodeListener {
 }
 
 /** The maximum amount of input that may be waiting for a node. */
-const UNREAD_BYTES_MAX = 64 * 2 ** 20;
+const MAX_UNREAD_BYTES = 64 * 2 ** 20;
 
 /** How long to wait for the newline after a complete message. */
-const LINE_BREAK_MS = 1000;
+const NEWLINE_TIMEOUT_MS = 1000;
 
 /** How long to wait for a process's remaining output, whether already written or still buffered. */
-const DRAIN_MS = 2000;
+const DRAIN_TIMEOUT_MS = 2000;
 
 /** The spawn errors that are the program's own fault; see execve(2). */
 const PROGRAM_ERROR_CODES = ["ENOENT", "EACCES", "ENOEXEC"];
@@ -124,10 +130,10 @@ export class NodeProcess {
   readonly #tree: ProcessTree | null;
   readonly #closed = Promise.withResolvers<void>();
   readonly #lines = new LineSplitter();
-  #unwritten = "";
+  #writeBuffer = "";
   /** Whether to ignore all further output and errors. */
-  #isDone = false;
-  #isStopped = false;
+  #isFinished = false;
+  #isPaused = false;
   /** The unterminated output at the last inspection, and when it last changed. */
   #unterminated = { lines: -1, length: 0, since: 0 };
 
@@ -155,41 +161,40 @@ export class NodeProcess {
     child.on("close", () => this.#closed.resolve());
     if (this.#tree === null) return;
     child.stdin.on("error", () => {}); // The process exited or closed its input, which is detected elsewhere.
-    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#read(text));
+    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#parsed(text));
     child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));
   }
 
   /** Buffers a line for the next `flush`. Returns whether the buffer was empty. */
   write(line: string): boolean {
-    const isFirst = this.#unwritten === "";
-    this.#unwritten += `${line}\n`;
-    return isFirst;
+    const wasEmpty = this.#writeBuffer === "";
+    this.#writeBuffer += `${line}\n`;
+    return wasEmpty;
   }
 
   flush(): void {
-    const text = this.#unwritten;
-    this.#unwritten = "";
-    if (this.#isDone || this.#tree === null) return;
+    const text = this.#writeBuffer;
+    this.#writeBuffer = "";
+    if (this.#isFinished || this.#tree === null) return;
     this.#child.stdin.write(text);
-    if (this.#child.stdin.writableLength <= UNREAD_BYTES_MAX) return;
+    if (this.#child.stdin.writableLength <= MAX_UNREAD_BYTES) return;
     this.#fail("excess", {
-      sentence: `has ${UNREAD_BYTES_MAX / 2 ** 20} MiB of messages waiting that it hasn't read`,
+      sentence: `has ${MAX_UNREAD_BYTES / 2 ** 20} MiB of messages waiting that it hasn't read`,
       advice:
         "Either it has stopped reading, or the nodes flood each other: forward a message only " +
         "when it is new, and wait before retransmitting it",
     });
   }
 
-  /** Pauses or resumes the process. */
-  setStopped(isStopped: boolean): void {
-    this.#isStopped = isStopped;
-    this.#signal(isStopped ? "SIGSTOP" : "SIGCONT");
+  setStopped(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    this.#signal(isPaused ? "SIGSTOP" : "SIGCONT");
   }
 
   /** Kills the process and its children. Only its stderr is still read. */
   kill(): void {
     if (this.#tree?.groups.size === 0) return;
-    this.#isDone = true;
+    this.#isFinished = true;
     this.#signal("SIGKILL");
     this.#tree?.groups.clear();
     if (this.#child.pid !== undefined) this.#reaper.release(this.#child.pid);
@@ -204,7 +209,7 @@ export class NodeProcess {
   /** Resolves when a killed process has exited and all its output has been read. */
   async close(): Promise<void> {
     if (this.#tree === null) return;
-    await waitAtMost(DRAIN_MS, this.#closed.promise);
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
     const { stdin, stdout, stderr } = this.#child;
     for (const stream of [stdin, stdout, stderr]) stream.destroy();
   }
@@ -224,13 +229,13 @@ export class NodeProcess {
     }
     const { lines, rest: { length } } = this.#lines;
     if (
-      this.#isStopped || lines !== this.#unterminated.lines || length !== this.#unterminated.length
+      this.#isPaused || lines !== this.#unterminated.lines || length !== this.#unterminated.length
     ) {
       this.#unterminated = { lines, length, since: now };
     } else if (
-      now - this.#unterminated.since >= LINE_BREAK_MS && isCompleteMessage(this.#lines.rest)
+      now - this.#unterminated.since >= NEWLINE_TIMEOUT_MS && isCompleteMessage(this.#lines.rest)
     ) {
-      this.#fail("output", this.#missingLineBreak());
+      this.#fail("output", this.#missingNewlineDiagnostic());
     }
   }
 
@@ -239,16 +244,21 @@ export class NodeProcess {
    * output. Returns null if that reveals nothing.
    */
   async explainSilence({ sentence }: NodeError): Promise<Diagnostic | null> {
-    this.#isDone = true;
+    this.#isFinished = true;
     if (isCompleteMessage(this.#lines.rest)) {
-      const { sentence: problem, advice } = this.#missingLineBreak();
+      const { sentence: problem, advice } = this.#missingNewlineDiagnostic();
       return { sentence: `${nodeName(this.#node)} ${problem}`, advice };
     }
-    let late = "";
-    this.#child.stdout.on("data", (text: string) => late = (late + text).slice(0, 2 ** 16));
+    let lateOutput = "";
+    this.#child.stdout.on(
+      "data",
+      (text: string) => lateOutput = (lateOutput + text).slice(0, 2 ** 16),
+    );
     this.#child.stdin.end();
-    await waitAtMost(DRAIN_MS, this.#closed.promise);
-    const line = (this.#lines.rest + late).split("\n").find((each) => each.includes("_ok"));
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
+    const line = (this.#lines.rest + lateOutput).split("\n").find((outputLine) =>
+      outputLine.includes("_ok")
+    );
     if (line === undefined) return null;
     return {
       sentence: `${sentence}; only after its input was closed did it print ${truncateLine(line)}`,
@@ -258,7 +268,7 @@ export class NodeProcess {
     };
   }
 
-  #missingLineBreak(): Diagnostic {
+  #missingNewlineDiagnostic(): Diagnostic {
     return {
       sentence:
         `printed a message without a line break after it: ${
@@ -269,16 +279,16 @@ export class NodeProcess {
     };
   }
 
-  #read(text: string): void {
-    if (this.#isDone) return;
+  #parsed(text: string): void {
+    if (this.#isFinished) return;
     const messages: Message[] = [];
     let diagnostic: Diagnostic | null = null;
     this.#lines.push(text, (line) => {
-      const read = parseLine(line);
-      if (read === null) return true;
-      if ("body" in read) return messages.push(read) > 0;
-      const sentence = `${read.sentence} (line ${this.#lines.lines} of its output)`;
-      diagnostic = { ...read, sentence };
+      const parsed = parseLine(line);
+      if (parsed === null) return true;
+      if ("body" in parsed) return messages.push(parsed) > 0;
+      const sentence = `${parsed.sentence} (line ${this.#lines.lines} of its output)`;
+      diagnostic = { ...parsed, sentence };
       return false;
     });
     this.#listener.onMessages(this.#node, messages);
@@ -287,16 +297,16 @@ export class NodeProcess {
   }
 
   async #onExit(code: number | null, signal: string | null): Promise<void> {
-    if (this.#isDone) return;
+    if (this.#isFinished) return;
     // Its children may hold its streams open.
     this.#signal("SIGKILL");
-    await waitAtMost(DRAIN_MS, this.#closed.promise);
-    const how = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#closed.promise);
+    const exitText = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
     const { lines } = this.#lines;
     this.#fail("end", {
       sentence: lines === 0
-        ? `${how} before it had printed a line`
-        : `${how} after ${lines === 1 ? "its first line" : `${lines} lines`}`,
+        ? `${exitText} before it had printed a line`
+        : `${exitText} after ${lines === 1 ? "its first line" : `${lines} lines`}`,
       advice: code === 0
         ? "A node reads stdin, line by line, and answers until it is killed"
         : code === 127
@@ -311,8 +321,8 @@ export class NodeProcess {
   }
 
   #fail(kind: NodeError["kind"], { sentence, advice }: Diagnostic): void {
-    if (this.#isDone) return;
-    this.#isDone = true;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     const node = this.#node;
     this.#listener.onNodeError({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice });
   }

@@ -59,7 +59,7 @@ export class Reaper implements AsyncDisposable {
   readonly #trees = new Map<number, ProcessTree>();
   readonly #id = crypto.randomUUID();
   #nextTag = 0;
-  #listing = "";
+  #listOutput = "";
   #isListing = false;
 
   /** @param onList Called after the process trees have been updated. */
@@ -72,9 +72,9 @@ export class Reaper implements AsyncDisposable {
     this.#exited = once(this.#shell, "close");
     this.#shell.stdin.on("error", () => {}); // The reaper was killed. mpcomm also kills the nodes itself.
     this.#shell.stdout.setEncoding("latin1").on("data", (text: string) => {
-      const [list, pageBytes, rest] = (this.#listing += text).split("\0");
+      const [list, pageBytes, rest] = (this.#listOutput += text).split("\0");
       if (rest === undefined) return;
-      this.#listing = "";
+      this.#listOutput = "";
       this.#isListing = false;
       this.#update(parseProcesses(list!, Number(pageBytes)));
       onList();

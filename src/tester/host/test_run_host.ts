@@ -19,10 +19,10 @@ export interface RunHooks {
   /** Whether messages and stderr are kept. */
   readonly isTranscribed: boolean;
   /**
-   * Creates a listener for messages and stderr as they occur. `headTime` converts their times to the
-   * run's own, and returns null before the load phase.
+   * Creates a listener for messages and stderr as they occur. `toRunTime` converts their times to
+   * the run's own, and returns null before the load phase.
    */
-  readonly listen?: ((timeOf: (at: Millis) => Millis | null) => TranscriptListener) | undefined;
+  readonly listen?: ((toRunTime: (at: Millis) => Millis | null) => TranscriptListener) | undefined;
   /** Called four times a second. */
   readonly onProgress?: ((phase: Phase, record: RunRecord) => void) | undefined;
 }
@@ -35,7 +35,7 @@ export interface RunResult {
 }
 
 /** How often memory use is checked. */
-const INSPECTION_MS = 250;
+const INSPECTION_INTERVAL_MS = 250;
 
 /** Executes a test run, and leaves no process behind. Returns null if it was stopped. */
 export async function executeRun(
@@ -55,10 +55,10 @@ class RunClock {
   #origin = performance.now();
   #lastRead: Millis = 0;
 
-  /** Must be called at least once per inspection. */
+  /** Returns the current time. Must be called at least once per inspection. */
   now(): Millis {
     const gapMs = performance.now() - this.#origin - this.#lastRead;
-    const countedMs = Math.min(gapMs, 2 * INSPECTION_MS);
+    const countedMs = Math.min(gapMs, 2 * INSPECTION_INTERVAL_MS);
     this.#origin += gapMs - countedMs;
     return this.#lastRead += countedMs;
   }
@@ -82,7 +82,7 @@ class TestRunHost {
   readonly #timer = new WakeUpTimer(() => this.#step());
   /** The current process of each node, and all processes that were ever started. */
   readonly #nodes: NodeProcess[] = [];
-  readonly #all: NodeProcess[] = [];
+  readonly #allProcesses: NodeProcess[] = [];
   /** The processes that have buffered input. */
   #unflushed: NodeProcess[] = [];
   readonly #finished = Promise.withResolvers<void>();
@@ -90,9 +90,9 @@ class TestRunHost {
   constructor(settings: TestRunSettings, program: Program, hooks: RunHooks) {
     this.#program = program;
     this.#hooks = hooks;
-    const timeOf = (at: Millis) =>
+    const toRunTime = (at: Millis) =>
       this.#testRun.loadStartedAt === null ? null : at - this.#testRun.loadStartedAt;
-    this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(timeOf) ?? null);
+    this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(toRunTime) ?? null);
     const interimVerdict = (record: RunRecord) =>
       this.#clock.whilePaused(() => settings.interimVerdict(record));
     this.#testRun = new TestRun({ ...settings, interimVerdict }, {
@@ -115,7 +115,7 @@ class TestRunHost {
     const inspections = setInterval(() => {
       this.#clock.now(); // Otherwise the clock would mistake an idle run for a stall.
       this.#reaper.list();
-    }, INSPECTION_MS);
+    }, INSPECTION_INTERVAL_MS);
     stop.addEventListener("abort", onAbort);
     let record: RunRecord | null = null;
     try {
@@ -128,9 +128,9 @@ class TestRunHost {
       stop.removeEventListener("abort", onAbort);
       clearInterval(inspections);
       this.#timer.stop();
-      for (const process of this.#all) process.kill();
+      for (const process of this.#allProcesses) process.kill();
       await this.#reaper[Symbol.asyncDispose]();
-      await Promise.all(this.#all.map((process) => process.close()));
+      await Promise.all(this.#allProcesses.map((process) => process.close()));
     }
     this.#transcript.close(this.#now());
     return record && {
@@ -146,7 +146,7 @@ class TestRunHost {
 
   #start(node: number): void {
     const process = new NodeProcess(node, this.#program, this.#reaper, this.#listener);
-    this.#all.push(this.#nodes[node] = process);
+    this.#allProcesses.push(this.#nodes[node] = process);
   }
 
   readonly #listener: NodeListener = {

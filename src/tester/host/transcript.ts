@@ -16,18 +16,18 @@ export interface TranscriptListener {
   onStderrLine(entry: StderrLine): void;
 }
 
-const FLIGHTS_MAX = 300_000;
-const FLIGHT_CHARACTERS_MAX = 2 ** 27;
+const MAX_FLIGHTS = 300_000;
+const MAX_FLIGHT_CHARACTERS = 2 ** 27;
 /** Limits for each node. */
-const STDERR_BYTES_MAX = 4 * 2 ** 20;
-const STDERR_LINES_MAX = 50_000;
-const STDERR_LINE_LENGTH_MAX = 2000;
+const MAX_STDERR_BYTES = 4 * 2 ** 20;
+const MAX_STDERR_LINES = 50_000;
+const MAX_STDERR_LINE_LENGTH = 2000;
 
 /** How much of the end of stderr is kept. */
 const TAIL_BYTES = 4096;
 
 /** How Python, Java, Go, Rust and Ruby start the report of an uncaught exception. */
-const EXCEPTIONS = [
+const EXCEPTION_MARKERS = [
   "Traceback (most recent",
   "Exception in thread",
   "panic: ",
@@ -43,9 +43,9 @@ export interface StderrExcerpt {
   readonly lines: readonly string[];
 }
 
-const EXCERPT_LINES_MAX = 14;
+const MAX_EXCERPT_LINES = 14;
 
-interface Stderr {
+interface StderrBuffer {
   readonly decoder: TextDecoder;
   readonly lines: LineSplitter;
   bytes: number;
@@ -55,20 +55,20 @@ interface Stderr {
 export class Transcript {
   /** Receives each message; null if messages are neither kept nor traced. */
   readonly observe: ((flight: Flight) => void) | null;
-  readonly #isKept: boolean;
+  readonly #isRecording: boolean;
   readonly #listener: TranscriptListener | null;
   readonly #flights: Flight[] = [];
   readonly #stderrLines: StderrLine[] = [];
-  readonly #stderrs = new Map<number, Stderr>();
+  readonly #stderrs = new Map<number, StderrBuffer>();
   /** The first exception of any node, with the output that followed it. */
   #exception: { readonly node: number; text: string } | null = null;
-  #characters = 0;
+  #characterCount = 0;
   #isComplete = true;
 
-  constructor(isKept: boolean, listener: TranscriptListener | null) {
-    this.#isKept = isKept;
+  constructor(isRecording: boolean, listener: TranscriptListener | null) {
+    this.#isRecording = isRecording;
     this.#listener = listener;
-    this.observe = isKept || listener !== null ? (flight) => this.#addFlight(flight) : null;
+    this.observe = isRecording || listener !== null ? (flight) => this.#addFlight(flight) : null;
   }
 
   addStderr(node: number, bytes: Buffer, at: Millis): void {
@@ -78,17 +78,17 @@ export class Transcript {
     stderr.tail = appendTail(stderr.tail, bytes);
     this.#scanForException(node, bytes);
     if (this.observe === null) return;
-    const hasRoom = (stderr.bytes += bytes.length) <= STDERR_BYTES_MAX &&
-      stderr.lines.lines < STDERR_LINES_MAX;
+    const hasRoom = (stderr.bytes += bytes.length) <= MAX_STDERR_BYTES &&
+      stderr.lines.lines < MAX_STDERR_LINES;
     this.#isComplete &&= hasRoom;
     if (!hasRoom && this.#listener === null) return;
     stderr.lines.push(stderr.decoder.decode(bytes, { stream: true }), (line) => {
-      const entry = { node, at, text: truncate(line.trimEnd(), STDERR_LINE_LENGTH_MAX) };
+      const entry = { node, at, text: truncate(line.trimEnd(), MAX_STDERR_LINE_LENGTH) };
       this.#listener?.onStderrLine(entry);
-      if (this.#isKept && hasRoom) this.#stderrLines.push(entry);
+      if (this.#isRecording && hasRoom) this.#stderrLines.push(entry);
       return true;
     });
-    stderr.lines.rest = stderr.lines.rest.slice(0, 2 * STDERR_LINE_LENGTH_MAX);
+    stderr.lines.rest = stderr.lines.rest.slice(0, 2 * MAX_STDERR_LINE_LENGTH);
   }
 
   /** Flushes unterminated lines. */
@@ -105,12 +105,12 @@ export class Transcript {
   stderrExcerpt(failedNode: number | null): StderrExcerpt | null {
     const exception = this.#exception;
     if (failedNode === null) {
-      const lines = nonEmptyLines(exception?.text ?? "").slice(0, EXCERPT_LINES_MAX);
+      const lines = nonEmptyLines(exception?.text ?? "").slice(0, MAX_EXCERPT_LINES);
       return exception && { node: exception.node, isException: true, lines };
     }
     const lines = nonEmptyLines(new TextDecoder().decode(this.#stderrs.get(failedNode)?.tail));
     if (lines.length === 0) return null;
-    return { node: failedNode, isException: false, lines: lines.slice(-EXCERPT_LINES_MAX) };
+    return { node: failedNode, isException: false, lines: lines.slice(-MAX_EXCERPT_LINES) };
   }
 
   /** Returns everything that was kept, with times relative to `origin` on the host's clock. */
@@ -127,7 +127,7 @@ export class Transcript {
   #scanForException(node: number, bytes: Buffer): void {
     if (this.#exception === null) {
       const start = Math.min(
-        ...EXCEPTIONS.map((marker) => bytes.indexOf(marker)).filter((at) => at >= 0),
+        ...EXCEPTION_MARKERS.map((marker) => bytes.indexOf(marker)).filter((at) => at >= 0),
       );
       if (start === Infinity) return;
       this.#exception = { node, text: "" };
@@ -140,9 +140,10 @@ export class Transcript {
 
   #addFlight(flight: Flight): void {
     this.#listener?.onFlight(flight);
-    if (!this.#isKept) return;
-    this.#characters += flight.length;
-    const hasRoom = this.#flights.length < FLIGHTS_MAX && this.#characters <= FLIGHT_CHARACTERS_MAX;
+    if (!this.#isRecording) return;
+    this.#characterCount += flight.length;
+    const hasRoom = this.#flights.length < MAX_FLIGHTS &&
+      this.#characterCount <= MAX_FLIGHT_CHARACTERS;
     if (hasRoom) this.#flights.push(flight);
     else this.#isComplete = false;
   }
@@ -153,11 +154,11 @@ function nonEmptyLines(text: string): string[] {
 }
 
 /** Returns the last `TAIL_BYTES` of the concatenation of two arrays. */
-function appendTail(before: Uint8Array, bytes: Uint8Array): Uint8Array {
-  const last = bytes.subarray(Math.max(0, bytes.length - TAIL_BYTES));
-  const kept = before.subarray(Math.max(0, before.length + last.length - TAIL_BYTES));
-  const tail = new Uint8Array(kept.length + last.length);
-  tail.set(kept);
-  tail.set(last, kept.length);
+function appendTail(oldTail: Uint8Array, bytes: Uint8Array): Uint8Array {
+  const newBytes = bytes.subarray(Math.max(0, bytes.length - TAIL_BYTES));
+  const retained = oldTail.subarray(Math.max(0, oldTail.length + newBytes.length - TAIL_BYTES));
+  const tail = new Uint8Array(retained.length + newBytes.length);
+  tail.set(retained);
+  tail.set(newBytes, retained.length);
   return tail;
 }

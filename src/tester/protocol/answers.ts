@@ -34,18 +34,20 @@ export function validateAnswer(
   mayFail: boolean,
 ): Diagnostic | null {
   const expectedType = `${request.type}_ok`;
-  const invalid = (advice: string) => ({
+  const invalidAnswer = (advice: string) => ({
     sentence: `answered ${briefJson(request)} with ${briefJson(answer, 160)}`,
     advice,
   });
   if (answer.type === "error" && mayFail) {
     if (Number.isSafeInteger(answer.code)) return null;
-    return invalid(`An error needs a "code" that is a whole number, such as 11`);
+    return invalidAnswer(`An error needs a "code" that is a whole number, such as 11`);
   }
-  if (answer.type !== expectedType) return invalid(`The answer needs "type": "${expectedType}"`);
+  if (answer.type !== expectedType) {
+    return invalidAnswer(`The answer needs "type": "${expectedType}"`);
+  }
   const field = workload.fields[request.type];
   if (field === undefined) return null;
   const value = answer[field.name];
   if (value !== undefined && field.isValid(value, request)) return null;
-  return invalid(`"${expectedType}" needs a field "${field.name}" with ${field.kind}`);
+  return invalidAnswer(`"${expectedType}" needs a field "${field.name}" with ${field.kind}`);
 }

@@ -23,7 +23,7 @@ import type {
 export type Purpose = "set-up" | "load" | "final";
 
 /** How many operations may be queued for a node's clients. */
-const BACKLOG_MAX = 16;
+const MAX_BACKLOG = 16;
 
 interface Task {
   readonly steps: OperationSteps;
@@ -61,7 +61,7 @@ export class Clients {
   /** The clients' timeouts, each with the `msg_id` that it applies to. */
   readonly #timeouts = new DueQueue<readonly [Client, number]>();
   readonly #answeredTypes = new Set<string>();
-  #busy = 0;
+  #busyCount = 0;
 
   /** Requires at least as many clients as nodes. */
   constructor(nodes: number, clients: number, context: ClientContext) {
@@ -84,7 +84,7 @@ export class Clients {
 
   /** Whether no client is waiting. */
   get areIdle(): boolean {
-    return this.#busy === 0;
+    return this.#busyCount === 0;
   }
 
   /** Whether any expected answer is outstanding. */
@@ -109,12 +109,13 @@ export class Clients {
   /** Assigns an operation to one of a node's clients, or queues it until one is free. */
   add(node: number, operation: ClientOperation, timeoutMs: Millis, now: Millis): void {
     const clients = this.#byNode[node]!;
-    const free = this.#context.workload.isSequential
+    const idleClient = this.#context.workload.isSequential
       ? clients[0]!.task === null ? clients[0] : undefined
       : clients.find(({ task }) => task === null);
     const backlog = this.#backlogs[node]!;
-    if (free !== undefined) this.#startOperation(free, operation, "load", timeoutMs, now);
-    else if (backlog.length < BACKLOG_MAX) {
+    if (idleClient !== undefined) {
+      this.#startOperation(idleClient, operation, "load", timeoutMs, now);
+    } else if (backlog.length < MAX_BACKLOG) {
       backlog.push({ operation, timeoutMs });
     } else this.skipped++;
   }
@@ -189,7 +190,7 @@ export class Clients {
     timeoutMs: Millis,
     now: Millis,
   ): void {
-    if (client.task === null) this.#busy++;
+    if (client.task === null) this.#busyCount++;
     client.task = { steps: operation(client.name, client.node), purpose, timeoutMs };
     this.#advance(client, null, now);
   }
@@ -211,7 +212,7 @@ export class Clients {
   }
 
   #finish(client: Client): void {
-    if (client.task !== null) this.#busy--;
+    if (client.task !== null) this.#busyCount--;
     client.task = null;
   }
 

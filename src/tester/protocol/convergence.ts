@@ -11,7 +11,7 @@
 import { Backoff } from "../../base/backoff.ts";
 import type { Millis } from "../../base/process.ts";
 
-/** `unsettled` means that there is a violation that may still resolve. */
+/** "right" and "wrong" are definite; "unsettled" means that a violation may still resolve. */
 export type InterimVerdict = "right" | "unsettled" | "wrong";
 
 export interface ConvergenceOptions {
@@ -28,51 +28,54 @@ export interface ConvergenceOptions {
 }
 
 /** The pause between rounds doubles from the minimum to the maximum. */
-const PAUSE_MIN_MS = 100;
-const PAUSE_MAX_MS = 500;
+const MIN_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 500;
 
 /**
  * Checking a round blocks the network, so the first round waits until the network is quiet, but at
  * most this many link delays.
  */
-const FIRST_WAIT_DELAYS = 10;
+const MAX_INITIAL_WAIT_IN_DELAYS = 10;
 
 export class ConvergencePoller {
   readonly #options: ConvergenceOptions;
-  readonly #backoff = new Backoff(PAUSE_MIN_MS, PAUSE_MAX_MS);
+  readonly #backoff = new Backoff(MIN_PAUSE_MS, MAX_PAUSE_MS);
   /** When the next round starts; Infinity during a round. */
-  #nextAt: Millis;
-  #isFirst = true;
-  #isLast = false;
+  #nextRoundAt: Millis;
+  #isFirstRound = true;
+  #isLastRound = false;
   #lastVerdict: InterimVerdict = "unsettled";
 
   constructor(options: ConvergenceOptions, now: Millis) {
     this.#options = options;
-    this.#nextAt = Math.min(options.endsAt, now + FIRST_WAIT_DELAYS * options.delayMs);
+    this.#nextRoundAt = Math.min(
+      options.endsAt,
+      now + MAX_INITIAL_WAIT_IN_DELAYS * options.delayMs,
+    );
   }
 
   get deadline(): Millis {
-    return this.#nextAt;
+    return this.#nextRoundAt;
   }
 
   /** Runs the work that is due. Returns whether the test run is over. */
   tick(now: Millis): boolean {
     const { endsAt, delayMs, isQuiet, startRound, hasAnswers, interimVerdict } = this.#options;
-    if (now >= this.#nextAt || this.#isFirst && isQuiet()) {
-      this.#isFirst = false;
-      this.#nextAt = Infinity;
-      this.#isLast = now >= endsAt;
+    if (now >= this.#nextRoundAt || this.#isFirstRound && isQuiet()) {
+      this.#isFirstRound = false;
+      this.#nextRoundAt = Infinity;
+      this.#isLastRound = now >= endsAt;
       startRound();
     }
-    if (this.#nextAt < Infinity || !hasAnswers()) return false;
+    if (this.#nextRoundAt < Infinity || !hasAnswers()) return false;
     const verdict = interimVerdict();
     const isDefinite = verdict !== "unsettled";
-    if (this.#isLast || isDefinite && verdict === this.#lastVerdict) return true;
+    if (this.#isLastRound || isDefinite && verdict === this.#lastVerdict) return true;
     this.#lastVerdict = verdict;
     const pauseMs = this.#backoff.next();
-    this.#nextAt = Math.min(
+    this.#nextRoundAt = Math.min(
       endsAt,
-      now + (isDefinite ? PAUSE_MIN_MS + 2 * delayMs : pauseMs),
+      now + (isDefinite ? MIN_PAUSE_MS + 2 * delayMs : pauseMs),
     );
     return false;
   }

@@ -31,18 +31,18 @@ export interface Packet {
 }
 
 /** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
-export type PacketSink = (packet: Packet, fate: Fate, now: Millis) => void;
+export type PacketSink = (packet: Packet, outcome: Fate, now: Millis) => void;
 
-/** The limit on data in flight, in characters. Each message counts `OVERHEAD` extra. */
-const IN_FLIGHT_MAX = 2 ** 28;
-const OVERHEAD = 512;
+/** The limit on data in flight. Each message counts `MESSAGE_OVERHEAD_CHARS` extra. */
+const MAX_IN_FLIGHT_CHARS = 2 ** 28;
+const MESSAGE_OVERHEAD_CHARS = 512;
 
 /** The maximum number of message types that are counted separately. */
-const TYPES_MAX = 40;
-const TYPE_LENGTH_MAX = 40;
+const MAX_MESSAGE_TYPES = 40;
+const MAX_TYPE_LENGTH = 40;
 
 /** Lateness is counted up to a second, in tenths of a millisecond. */
-const LATENESS_STEPS = 10_000;
+const LATENESS_BUCKETS = 10_000;
 
 const NO_DELAY: readonly Millis[] = [0];
 
@@ -55,7 +55,7 @@ export class Network {
     cut: 0,
     duplicated: 0,
     types: new Map(),
-    lateness: new Uint32Array(LATENESS_STEPS + 1),
+    lateness: new Uint32Array(LATENESS_BUCKETS + 1),
   };
   /** Whether links drop, duplicate and reorder messages. They always delay them. */
   isFaulty = false;
@@ -66,8 +66,8 @@ export class Network {
   readonly #queue = new DueQueue<Packet>();
   /** The end time of each cut, kept while a message sent before then may still be in flight. */
   readonly #cuts = new Map<PlannedCut, Millis>();
-  #longestMs = 0;
-  #inFlight = 0;
+  #longestDelayMs = 0;
+  #inFlightChars = 0;
 
   /** @param linkOf Called once for each pair that is used. */
   constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink) {
@@ -83,7 +83,7 @@ export class Network {
 
   /** Whether the data in flight exceeds the limit. */
   get isFlooded(): boolean {
-    return this.#inFlight > IN_FLIGHT_MAX;
+    return this.#inFlightChars > MAX_IN_FLIGHT_CHARS;
   }
 
   /** Starts a partition. */
@@ -93,8 +93,8 @@ export class Network {
 
   /** Ends a partition. */
   heal(cut: PlannedCut, now: Millis): void {
-    for (const [old, endedAt] of this.#cuts) {
-      if (endedAt + this.#longestMs < now) this.#cuts.delete(old);
+    for (const [oldCut, endedAt] of this.#cuts) {
+      if (endedAt + this.#longestDelayMs < now) this.#cuts.delete(oldCut);
     }
     this.#cuts.set(cut, now);
   }
@@ -103,8 +103,8 @@ export class Network {
   send(packet: Packet): void {
     const { from, to, message, sentAt: now } = packet;
     this.#count(message);
-    // Draw the delays first, so that a cut doesn't change the fates of later messages.
-    const delays = this.#delays(from, to);
+    // Draw the delays first, so that a cut doesn't change the random draws for later messages.
+    const delays = this.#drawDelays(from, to);
     if (this.#isCut(packet)) return this.#drop(packet, "cut", now);
     if (delays.length === 0) return this.#drop(packet, "lost", now);
     this.#enqueue(packet, now + Math.min(...delays));
@@ -117,7 +117,7 @@ export class Network {
   tick(now: Millis): void {
     for (let due = this.deadline; due <= now; due = this.deadline) {
       const packet = this.#dequeue();
-      this.traffic.lateness[Math.min(Math.floor(10 * (now - due)), LATENESS_STEPS)]!++;
+      this.traffic.lateness[Math.min(Math.floor(10 * (now - due)), LATENESS_BUCKETS)]!++;
       if (this.#isCut(packet)) this.#drop(packet, "cut", now);
       else this.#sink(packet, "arrived", now);
     }
@@ -128,7 +128,7 @@ export class Network {
     while (this.#queue.size > 0) this.#sink(this.#dequeue(), "underway", now);
   }
 
-  #delays(from: number, to: number): readonly Millis[] {
+  #drawDelays(from: number, to: number): readonly Millis[] {
     if (from === to) return NO_DELAY;
     const pair = from * 2 ** 10 + to;
     let link = this.#links.get(pair);
@@ -144,28 +144,28 @@ export class Network {
   }
 
   #enqueue(packet: Packet, due: Millis): void {
-    this.#inFlight += packet.message.line.length + OVERHEAD;
-    this.#longestMs = Math.max(this.#longestMs, due - packet.sentAt);
+    this.#inFlightChars += packet.message.line.length + MESSAGE_OVERHEAD_CHARS;
+    this.#longestDelayMs = Math.max(this.#longestDelayMs, due - packet.sentAt);
     this.#queue.push(due, packet);
   }
 
   #dequeue(): Packet {
     const packet = this.#queue.pop()!;
-    this.#inFlight -= packet.message.line.length + OVERHEAD;
+    this.#inFlightChars -= packet.message.line.length + MESSAGE_OVERHEAD_CHARS;
     return packet;
   }
 
-  #drop(packet: Packet, fate: "lost" | "cut", now: Millis): void {
-    this.traffic[fate]++;
-    this.#sink(packet, fate, now);
+  #drop(packet: Packet, outcome: "lost" | "cut", now: Millis): void {
+    this.traffic[outcome]++;
+    this.#sink(packet, outcome, now);
   }
 
   #count({ line, body: { type } }: Message): void {
     const { traffic, traffic: { types } } = this;
     traffic.messages++;
     traffic.characters += line.length;
-    const typeName = typeof type === "string" ? truncate(type, TYPE_LENGTH_MAX) : "(no type)";
-    const name = types.size < TYPES_MAX || types.has(typeName) ? typeName : "(others)";
+    const typeName = typeof type === "string" ? truncate(type, MAX_TYPE_LENGTH) : "(no type)";
+    const name = types.size < MAX_MESSAGE_TYPES || types.has(typeName) ? typeName : "(others)";
     types.set(name, (types.get(name) ?? 0) + 1);
   }
 }

@@ -40,26 +40,28 @@ const NODES_PER_TIMEOUT = 5;
 
 export class NodeLifecycle {
   readonly #context: NodeContext;
-  /** The number of active pauses, by node. */
-  readonly #stops: number[];
+  /** By node: the number of active pauses. */
+  readonly #pauseCounts: number[];
   /** By node: the type of the request that it must answer before it is ready. */
   readonly #awaitedTypes = new Map<number, string>();
   /** Whether some nodes haven't answered their first `init`. */
   #isStarting = true;
   /**
-   * The last time that any node was asked or answered. With few cores, nodes start one after the
-   * other.
+   * When any node last received or answered a set-up request. The timeout counts from then, because
+   * with few cores, nodes start one after the other.
    */
   #progressAt: Millis = 0;
 
   constructor(context: NodeContext) {
     this.#context = context;
-    this.#stops = new Array(context.nodes).fill(0);
+    this.#pauseCounts = new Array(context.nodes).fill(0);
   }
 
   /** When a node that isn't ready times out. */
   get deadline(): Millis {
-    return this.#awaited() === undefined ? Infinity : this.#progressAt + this.#setUpTimeoutMs;
+    return this.#firstUnreadyNode() === undefined
+      ? Infinity
+      : this.#progressAt + this.#setUpTimeoutMs;
   }
 
   /** Whether all live nodes are set up. */
@@ -70,12 +72,12 @@ export class NodeLifecycle {
   /** The node that has timed out, or null. */
   get timedOut(): SetUpTimeout | null {
     if (this.#context.now() < this.deadline) return null;
-    const node = this.#awaited()!;
+    const node = this.#firstUnreadyNode()!;
     return { node, type: this.#awaitedTypes.get(node)!, waitedMs: this.#setUpTimeoutMs };
   }
 
   get all(): number[] {
-    return [...this.#stops.keys()];
+    return [...this.#pauseCounts.keys()];
   }
 
   /** Whether a node is alive and set up. */
@@ -93,7 +95,7 @@ export class NodeLifecycle {
 
   crash(node: number): void {
     const { router, clients, control, hostNow } = this.#context;
-    this.#stops[node] = 0;
+    this.#pauseCounts[node] = 0;
     this.#awaitedTypes.delete(node);
     router.setAlive(node, false, hostNow());
     clients.abandon(node);
@@ -101,12 +103,12 @@ export class NodeLifecycle {
   }
 
   /** Starts (1) or ends (-1) a pause. Pauses may overlap. */
-  stop(node: number, by: 1 | -1): void {
-    const wasStopped = this.#stops[node]! > 0;
-    const isStopped = (this.#stops[node] = Math.max(0, this.#stops[node]! + by)) > 0;
-    if (wasStopped === isStopped) return;
+  stop(node: number, delta: 1 | -1): void {
+    const wasPaused = this.#pauseCounts[node]! > 0;
+    const isPaused = (this.#pauseCounts[node] = Math.max(0, this.#pauseCounts[node]! + delta)) > 0;
+    if (wasPaused === isPaused) return;
     this.#progressAt = this.#context.now();
-    this.#context.control(node, isStopped ? "stop" : "continue");
+    this.#context.control(node, isPaused ? "stop" : "continue");
   }
 
   /** Handles an answer. Only answers to set-up requests matter here. */
@@ -122,7 +124,7 @@ export class NodeLifecycle {
     router.releaseHeld(node, hostNow());
     if (!this.#isStarting || !this.areReady) return;
     this.#isStarting = false;
-    if (needsSetUp) { for (const each of this.all) this.#sendSetUp(each, setUp); }
+    if (needsSetUp) { for (const otherNode of this.all) this.#sendSetUp(otherNode, setUp); }
   }
 
   get #setUpTimeoutMs(): Millis {
@@ -130,10 +132,10 @@ export class NodeLifecycle {
     return 2 * timeoutMs * Math.max(1, nodes / NODES_PER_TIMEOUT);
   }
 
-  #awaited(): number | undefined {
+  #firstUnreadyNode(): number | undefined {
     return this.areReady
       ? undefined
-      : this.#awaitedTypes.keys().find((node) => this.#stops[node] === 0);
+      : this.#awaitedTypes.keys().find((node) => this.#pauseCounts[node] === 0);
   }
 
   #sendSetUp(node: number, request: RequestBody): void {

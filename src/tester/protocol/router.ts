@@ -30,7 +30,7 @@ export interface RouterContext {
 }
 
 /** How many messages may be held for a node that is starting. */
-const HELD_MAX = 10_000;
+const MAX_HELD_MESSAGES = 10_000;
 
 export class Router {
   readonly network: Network;
@@ -40,11 +40,11 @@ export class Router {
    * The messages held for nodes that aren't set up yet. A program with a thread for each message
    * would otherwise answer a peer before it has learned its own name.
    */
-  readonly #held = new Map<number, Packet[]>();
+  readonly #heldPackets = new Map<number, Packet[]>();
   readonly #context: RouterContext;
   /** The names of the nodes, followed by those of the services. */
   readonly #names: readonly string[];
-  readonly #numbers: ReadonlyMap<string, number>;
+  readonly #addressesByName: ReadonlyMap<string, number>;
   readonly #services: readonly Service[];
   #nextId = 0;
   #nextRank = 0;
@@ -52,23 +52,23 @@ export class Router {
   constructor(context: RouterContext) {
     const { nodes, linkOf, random } = context;
     const services = createServices(random);
-    this.network = new Network(nodes, linkOf, this.#arrive);
+    this.network = new Network(nodes, linkOf, this.#handleArrival);
     this.#context = context;
     this.#names = [...Array.from({ length: nodes }, (_, node) => nodeName(node)), ...SERVICES];
-    this.#numbers = new Map(this.#names.map((name, number) => [name, number]));
+    this.#addressesByName = new Map(this.#names.map((name, number) => [name, number]));
     this.#services = SERVICES.map((name) => services[name]);
   }
 
   /** Returns a diagnostic if a message's source or destination doesn't exist. */
   validateAddresses({ src, dest, body }: Message): Diagnostic | null {
     const { isClient } = this.#context;
-    if (!this.#numbers.has(src) && !isClient(src)) {
+    if (!this.#addressesByName.has(src) && !isClient(src)) {
       return {
         sentence: `sent ${briefJson(body)} with "src": ${briefJson(src)}`,
         advice: `"src" is the node's own name: keep the "node_id" that came with init`,
       };
     }
-    if (this.#numbers.has(dest) || isClient(dest) || dest === APPLICATION) return null;
+    if (this.#addressesByName.has(dest) || isClient(dest) || dest === APPLICATION) return null;
     return {
       sentence: `sent ${briefJson(body)} to ${briefJson(dest)}, which is not a known name`,
       advice: `"dest" is one of the "node_ids" that came with init, the "src" of a request, ` +
@@ -79,7 +79,7 @@ export class Router {
   /** Records that a node's process has started or died. */
   setAlive(node: number, isAlive: boolean, now: Millis): void {
     this.dead[isAlive ? "delete" : "add"](node);
-    if (isAlive) this.#held.set(node, []);
+    if (isAlive) this.#heldPackets.set(node, []);
     else this.releaseHeld(node, now);
   }
 
@@ -93,18 +93,18 @@ export class Router {
 
   /** Routes a node's message. */
   send(node: number, message: Message, now: Millis): void {
-    const to = this.#numbers.get(message.dest);
+    const to = this.#addressesByName.get(message.dest);
     if (to === undefined) return this.#sendToClient(node, message, now);
     // The node may need an answer to finish its set-up.
-    if (this.#held.size > 0) this.releaseHeld(node, now);
+    if (this.#heldPackets.size > 0) this.releaseHeld(node, now);
     this.#transmit(node, to, message, now);
   }
 
   /** Releases the messages held for a node. */
   releaseHeld(node: number, now: Millis): void {
-    const packets = this.#held.get(node) ?? [];
-    this.#held.delete(node);
-    for (const packet of packets) this.#arrive(packet, "arrived", now);
+    const packets = this.#heldPackets.get(node) ?? [];
+    this.#heldPackets.delete(node);
+    for (const packet of packets) this.#handleArrival(packet, "arrived", now);
   }
 
   #transmit(from: number, to: number, message: Message, sentAt: Millis): void {
@@ -138,12 +138,14 @@ export class Router {
     });
   }
 
-  readonly #arrive = (packet: Packet, networkFate: Fate, now: Millis): void => {
+  readonly #handleArrival = (packet: Packet, networkOutcome: Fate, now: Millis): void => {
     const { from, to, message, sentAt, sentRank, isDuplicate } = packet;
-    const held = networkFate === "arrived" ? this.#held.get(to) : undefined;
-    if (held !== undefined && held.length < HELD_MAX) return void held.push(packet);
-    const isUnreachable = held !== undefined || this.dead.has(to);
-    const fate = networkFate === "arrived" && isUnreachable ? "unheard" : networkFate;
+    const heldPackets = networkOutcome === "arrived" ? this.#heldPackets.get(to) : undefined;
+    if (heldPackets !== undefined && heldPackets.length < MAX_HELD_MESSAGES) {
+      return void heldPackets.push(packet);
+    }
+    const isUnreachable = heldPackets !== undefined || this.dead.has(to);
+    const fate = networkOutcome === "arrived" && isUnreachable ? "unheard" : networkOutcome;
     this.#context.outbox.observe?.({
       from: this.#names[from]!,
       to: this.#names[to]!,
@@ -157,7 +159,7 @@ export class Router {
       endedRank: this.#nextRank++,
     });
     if (fate !== "arrived") return;
-    if (to >= this.#context.nodes) return this.#serve(packet, now);
+    if (to >= this.#context.nodes) return this.#callService(packet, now);
     if (message.dest !== this.#names[to]) return this.#sendToClient(to, message, now);
     // Maelstrom gives each message an id, and some programs require one.
     const { line, hasId } = message;
@@ -165,9 +167,10 @@ export class Router {
   };
 
   /**
-   * The answer returns along the request's route, and continues to its `src` if that is a client.
+   * Answers a request to a service. The answer returns along the request's route, and continues to
+   * its `src` if that is a client.
    */
-  #serve({ from, to, message: request }: Packet, now: Millis): void {
+  #callService({ from, to, message: request }: Packet, now: Millis): void {
     const { nodes, isClient } = this.#context;
     const src = this.#names[to]!;
     const dest = isClient(request.src) ? request.src : this.#names[from]!;

@@ -39,11 +39,12 @@ export interface Delivery {
 }
 
 /**
- * `cut`: dropped by a partition. `unheard`: the receiver was dead. `underway`: the run ended first.
+ * What happened to a message. "cut": dropped by a partition. "unheard": the receiver was dead.
+ * "underway": still in flight when the run ended. These values appear in JSON output.
  */
 export type Fate = "arrived" | "lost" | "cut" | "unheard" | "underway";
 
-/** The journey of one copy of a message. Times are on the host's clock. */
+/** One copy of a message, from sending to arrival or loss. Times are on the host's clock. */
 export interface Flight {
   /** The node that printed the message, regardless of its `src`. */
   readonly from: string;
@@ -81,8 +82,8 @@ export interface Traffic {
 /** An error of a node that ends the test run. */
 export interface NodeError {
   /**
-   * `output`: it printed something invalid. `silence`: it didn't answer. `end`: it exited.
-   * `excess`: it exceeded a resource limit.
+   * "output": the node printed something invalid. "silence": it didn't answer. "end": it exited.
+   * "excess": it exceeded a resource limit.
    */
   readonly kind: "output" | "silence" | "end" | "excess";
   readonly node: number;

@@ -11,16 +11,16 @@ import { type Body, ErrorCode, type ServiceName } from "./messages.ts";
 export type Service = (request: Body, from: string) => Body;
 
 /** How many writes behind an answer of `seq-kv` may be. */
-const STALE_WRITES_MAX = 31;
+const MAX_STALE_WRITES = 31;
 /** How many replicas `lww-kv` has. */
 const REPLICAS = 2;
 
 export function createServices(random: Random): Readonly<Record<ServiceName, Service>> {
   return {
-    "lin-kv": linearizable(),
-    "seq-kv": sequential(random.fork(0)),
-    "lww-kv": lastWriteWins(random.fork(1)),
-    "lin-tso": timestamps(),
+    "lin-kv": createLinearizableStore(),
+    "seq-kv": createSequentialStore(random.fork(0)),
+    "lww-kv": createLastWriteWinsStore(random.fork(1)),
+    "lin-tso": createTimestampOracle(),
   };
 }
 
@@ -55,61 +55,66 @@ function failure(code: number, text: string): Effect {
   return { answer: { type: "error", code, text } };
 }
 
-function unsupported({ type }: Body, known: string): Effect {
-  return failure(ErrorCode.notSupported, `this service knows ${known}, not ${briefJson(type)}`);
+function unsupported({ type }: Body, supportedTypes: string): Effect {
+  return failure(
+    ErrorCode.notSupported,
+    `this service knows ${supportedTypes}, not ${briefJson(type)}`,
+  );
 }
 
-/** A single copy. */
-function linearizable(): Service {
+/** Creates `lin-kv`, which has a single copy of the data. */
+function createLinearizableStore(): Service {
   const values = new Map<string, unknown>();
   return (request) => {
     const key = canonicalJson(request.key);
-    const { answer, written } = apply(request, values.get(key));
-    if (written !== undefined) values.set(key, written);
+    const { answer, written: newValue } = apply(request, values.get(key));
+    if (newValue !== undefined) values.set(key, newValue);
     return answer;
   };
 }
 
 /**
- * A single sequence of states, through which each node advances at its own pace. A request that
- * changes nothing may take effect in a past state. Any other takes effect in the latest state, and
- * moves its node there.
+ * Creates `seq-kv`: a single sequence of states, through which each node advances independently. A
+ * request that changes nothing may take effect in a past state. Any other takes effect in the
+ * latest state, and moves its node there.
  */
-function sequential(random: Random): Service {
+function createSequentialStore(random: Random): Service {
   const values = new Map<string, unknown>();
   /** The latest writes, oldest first, with the values that they replaced. */
-  const undo: { readonly key: string; readonly before: unknown }[] = [];
+  const undoLog: { readonly key: string; readonly before: unknown }[] = [];
   /** How many writes each node has seen. */
-  const seen = new Map<string, number>();
+  const writesSeen = new Map<string, number>();
   let writes = 0;
   return (request, from) => {
     const key = canonicalJson(request.key);
-    const behind = random.below(Math.min(undo.length, writes - (seen.get(from) ?? 0)) + 1);
-    const later = undo.slice(undo.length - behind).find((write) => write.key === key);
-    const past = later === undefined ? values.get(key) : later.before;
-    const pastEffect = apply(request, past);
+    const lagWrites = random.below(
+      Math.min(undoLog.length, writes - (writesSeen.get(from) ?? 0)) + 1,
+    );
+    const nextWrite = undoLog.slice(undoLog.length - lagWrites).find((write) => write.key === key);
+    const pastValue = nextWrite === undefined ? values.get(key) : nextWrite.before;
+    const pastEffect = apply(request, pastValue);
     const isSame = (value: unknown) =>
-      past !== undefined && canonicalJson(value) === canonicalJson(past);
+      pastValue !== undefined && canonicalJson(value) === canonicalJson(pastValue);
     if (pastEffect.written === undefined || isSame(pastEffect.written)) {
-      seen.set(from, writes - behind);
+      writesSeen.set(from, writes - lagWrites);
       return pastEffect.answer;
     }
-    const { answer, written } = apply(request, values.get(key));
-    if (written !== undefined) {
-      if (undo.push({ key, before: values.get(key) }) > STALE_WRITES_MAX) undo.shift();
-      values.set(key, written);
+    const { answer, written: newValue } = apply(request, values.get(key));
+    if (newValue !== undefined) {
+      if (undoLog.push({ key, before: values.get(key) }) > MAX_STALE_WRITES) undoLog.shift();
+      values.set(key, newValue);
       writes++;
     }
-    seen.set(from, writes);
+    writesSeen.set(from, writes);
     return answer;
   };
 }
 
 /**
- * Independent replicas. On each request, a random replica learns another's value for the key and
- * keeps the later write.
+ * Creates `lww-kv`, which has independent replicas. On each request, a random replica learns
+ * another's value for the key and keeps the later write.
  */
-function lastWriteWins(random: Random): Service {
+function createLastWriteWinsStore(random: Random): Service {
   const replicas = Array.from(
     { length: REPLICAS },
     () => new Map<string, { readonly value: unknown; readonly time: number }>(),
@@ -119,18 +124,18 @@ function lastWriteWins(random: Random): Service {
   return (request) => {
     const key = canonicalJson(request.key);
     const gossiped = randomReplica().get(key);
-    const learner = randomReplica();
-    if (gossiped !== undefined && gossiped.time > (learner.get(key)?.time ?? 0)) {
-      learner.set(key, gossiped);
+    const receiver = randomReplica();
+    if (gossiped !== undefined && gossiped.time > (receiver.get(key)?.time ?? 0)) {
+      receiver.set(key, gossiped);
     }
     const replica = randomReplica();
-    const { answer, written } = apply(request, replica.get(key)?.value);
-    if (written !== undefined) replica.set(key, { value: written, time: ++time });
+    const { answer, written: newValue } = apply(request, replica.get(key)?.value);
+    if (newValue !== undefined) replica.set(key, { value: newValue, time: ++time });
     return answer;
   };
 }
 
-function timestamps(): Service {
+function createTimestampOracle(): Service {
   let next = 0;
   return (request) =>
     request.type === "ts" ? { type: "ts_ok", ts: next++ } : unsupported(request, "ts").answer;

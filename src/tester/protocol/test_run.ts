@@ -68,11 +68,11 @@ const CLIENT_TIMEOUT_MS = 1000;
 const CLIENT_TIMEOUT_DELAYS = 10;
 
 /** Clients stop sending requests once the stored answers reach this many characters. */
-const ANSWERS_MAX = 2 ** 28;
+const MAX_ANSWER_CHARS = 2 ** 28;
 /** How many unsolicited messages to clients are tolerated, beyond all answers and deliveries. */
-const UNSOLICITED_MAX = 100_000;
+const MAX_UNSOLICITED_MESSAGES = 100_000;
 /** No message that clients multicast is nearly this long. */
-const DELIVERED_LENGTH_MAX = 200;
+const MAX_DELIVERED_LENGTH = 200;
 
 const NETWORK_FLOOD: Diagnostic = {
   sentence: "floods the network: hundreds of thousands of messages, or 256 MiB, are in flight",
@@ -86,7 +86,7 @@ export class TestRun {
   readonly #clients: Clients;
   readonly #nodes: NodeLifecycle;
   readonly #deliveries: Delivery[] = [];
-  readonly #arrivals: Random;
+  readonly #arrivalRandom: Random;
   /** The planned faults, and the end of the load phase. */
   readonly #schedule = new DueQueue<() => void>();
   #phase: Phase = "start";
@@ -102,14 +102,14 @@ export class TestRun {
   #healedAt: Millis;
   #poller: ConvergencePoller | null = null;
   #answerCharacters = 0;
-  #unsolicited = 0;
+  #unsolicitedCount = 0;
   #nodeError: NodeError | null = null;
 
   constructor(settings: TestRunSettings, outbox: TestRunOutbox) {
     const { nodes, seed, timeoutMs, linkOf } = settings;
     this.#settings = settings;
     this.#workload = createWorkload(settings, new Random([seed, Stream.operations]));
-    this.#arrivals = new Random([seed, Stream.arrivals]);
+    this.#arrivalRandom = new Random([seed, Stream.arrivals]);
     this.#router = new Router({
       nodes,
       linkOf,
@@ -175,7 +175,7 @@ export class TestRun {
       traffic: this.#router.network.traffic,
       healedAt: this.#healedAt,
       endedAt: this.#now,
-      isFull: this.#answerCharacters > ANSWERS_MAX,
+      isFull: this.#answerCharacters > MAX_ANSWER_CHARS,
       nodeError: this.#nodeError,
     };
   }
@@ -250,17 +250,17 @@ export class TestRun {
     if (isDelivery && this.#settings.workload === "multicast") {
       return this.#handleDelivery(node, message);
     }
-    const answered = this.#clients.handleAnswer(dest, body, this.#now);
-    if (answered === null) return this.#countUnsolicited(node, message);
-    if ("advice" in answered) return this.#fail(node, "output", answered);
+    const result = this.#clients.handleAnswer(dest, body, this.#now);
+    if (result === null) return this.#countUnsolicited(node, message);
+    if ("advice" in result) return this.#fail(node, "output", result);
     this.#answerCharacters += line.length;
-    this.#nodes.handleAnswer(answered.node, answered.body.type);
+    this.#nodes.handleAnswer(result.node, result.body.type);
   }
 
   #handleDelivery(node: number, message: Message): void {
     const { body } = message;
     const isMalformed = body.type !== "deliver" || body.message === undefined;
-    if (isMalformed || canonicalJson(body.message).length > DELIVERED_LENGTH_MAX) {
+    if (isMalformed || canonicalJson(body.message).length > MAX_DELIVERED_LENGTH) {
       return this.#fail(node, "output", {
         sentence: `reported a delivery with ${briefJson(body)}`,
         advice: 'A delivery needs "type": "deliver", and "message" with the multicast message, ' +
@@ -273,7 +273,7 @@ export class TestRun {
 
   #countUnsolicited(node: number, { dest, body }: Message): void {
     const expected = this.#clients.requests.length * this.#settings.nodes;
-    if (++this.#unsolicited <= UNSOLICITED_MAX + expected) return;
+    if (++this.#unsolicitedCount <= MAX_UNSOLICITED_MESSAGES + expected) return;
     this.#fail(node, "excess", {
       sentence: `floods ${dest} with unsolicited messages, such as ${briefJson(body)}`,
       advice: "Look for a loop that prints",
@@ -306,10 +306,10 @@ export class TestRun {
 
   #addOperation(): void {
     const { nodes, rate, timeoutMs, delayMs } = this.#settings;
-    const node = this.#arrivals.below(nodes);
+    const node = this.#arrivalRandom.below(nodes);
     const operation = this.#workload.draw();
-    this.#nextOperationAt += this.#arrivals.exponential(1000 / rate);
-    if (this.#answerCharacters > ANSWERS_MAX || !this.#nodes.isReady(node)) return;
+    this.#nextOperationAt += this.#arrivalRandom.exponential(1000 / rate);
+    if (this.#answerCharacters > MAX_ANSWER_CHARS || !this.#nodes.isReady(node)) return;
     const clientTimeoutMs = this.#workload.isSequential
       ? Infinity
       : Math.min(timeoutMs, CLIENT_TIMEOUT_MS + CLIENT_TIMEOUT_DELAYS * delayMs);
@@ -332,11 +332,11 @@ export class TestRun {
   #drain(): void {
     // The faults aren't over until every restarted node is up.
     if (!this.#nodes.areReady) return this.#startDrain();
-    const { awaitsAll, plan, timeoutMs } = this.#settings;
-    const isLate = this.#now >= this.#drainEndsAt;
-    if (!isLate && !this.#clients.areIdle) return;
+    const { awaitsAll: awaitsAllAnswers, plan, timeoutMs } = this.#settings;
+    const isPastDeadline = this.#now >= this.#drainEndsAt;
+    if (!isPastDeadline && !this.#clients.areIdle) return;
     const { ignored, hasOutstanding } = this.#clients;
-    if (!isLate && (ignored !== null || awaitsAll && hasOutstanding)) return;
+    if (!isPastDeadline && (ignored !== null || awaitsAllAnswers && hasOutstanding)) return;
     this.#drainEndsAt = Infinity;
     // If messages were lost, a correct program may still be waiting for them.
     const { messages, lost, cut } = this.#router.network.traffic;
@@ -350,14 +350,14 @@ export class TestRun {
 
   #settle(final: ClientOperation): void {
     const { settleMs, delayMs, timeoutMs, interimVerdict } = this.#settings;
-    const live = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
+    const liveNodes = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
     this.#phase = "settle";
-    for (const node of live) this.#clients.abandon(node);
+    for (const node of liveNodes) this.#clients.abandon(node);
     this.#poller = new ConvergencePoller({
       endsAt: this.#healedAt + settleMs,
       delayMs,
       startRound: () =>
-        live.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
+        liveNodes.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
       isQuiet: () => this.#router.network.deadline === Infinity,
       hasAnswers: () => this.#clients.areIdle,
       interimVerdict: () => interimVerdict(this.record),

@@ -1,5 +1,6 @@
 /** The events of a test run in one sequence, for its space-time diagram. */
 
+import { formatInteger } from "../../base/plural.ts";
 import { briefJson } from "../../base/json_text.ts";
 import type { Millis } from "../../base/process.ts";
 import type { FaultSpan } from "../../history/network_trace.ts";
@@ -30,7 +31,7 @@ export interface DiagramEvent {
   /** -1 for an event that concerns all lanes. */
   readonly lane: number;
   /**
-   * A message's body, a line of stderr, or a sentence. An arrival takes its text from its `twin`.
+   * A message's body, a line of stderr, or a sentence. An arrival uses the text of its send event.
    */
   readonly text?: string;
   /** The other end of a message: a lane, or a client. */
@@ -53,13 +54,13 @@ export interface RunDiagram {
   readonly events: readonly DiagramEvent[];
 }
 
-const EVENTS_MAX = 30_000;
+const MAX_EVENTS = 30_000;
 /** How much of a message is kept. Messages that show the violation keep more. */
-const TEXT_MAX = 300;
-const WITNESS_TEXT_MAX = 5000;
+const MAX_TEXT_LENGTH = 300;
+const MAX_WITNESS_TEXT_LENGTH = 5000;
 
 /** An event before its index is known. */
-interface Draft extends Omit<DiagramEvent, "twin"> {
+interface DraftEvent extends Omit<DiagramEvent, "twin"> {
   /** Orders events with the same time. */
   readonly rank: number;
   readonly flight?: Flight;
@@ -77,11 +78,11 @@ export function buildDiagram(
   const nodes = allNodes(record).map((node) => `n${node}`);
   const services = new Set(flights.map(({ to }) => to).filter((name) => name.includes("-")));
   const lanes = [...nodes, ...services];
-  const laneOf = new Map(lanes.map((name, lane) => [name, lane]));
+  const laneByName = new Map(lanes.map((name, lane) => [name, lane]));
   const isWitness = witnessPredicate(reason);
-  const drafts: Draft[] = [
-    ...flights.flatMap((flight) => flightDrafts(flight, laneOf, isWitness(flight))),
-    ...stderrLines.map(({ node, at, text }): Draft => ({
+  const drafts: DraftEvent[] = [
+    ...flights.flatMap((flight) => flightDrafts(flight, laneByName, isWitness(flight))),
+    ...stderrLines.map(({ node, at, text }): DraftEvent => ({
       at,
       kind: "stderr",
       lane: node,
@@ -95,7 +96,7 @@ export function buildDiagram(
     const at = reason.mayResolve ? record.endedAt : reason.witness.at;
     drafts.push({ at, kind: "violation", lane: -1, text, isWitness: true, rank: Infinity });
   }
-  drafts.sort((a, other) => roundToMicros(a.at) - roundToMicros(other.at) || a.rank - other.rank);
+  drafts.sort((a, b) => roundToMicros(a.at) - roundToMicros(b.at) || a.rank - b.rank);
   return { lanes, events: finalizeEvents(takeExcerpt(drafts, reason?.witness?.at ?? -Infinity)) };
 }
 
@@ -106,10 +107,10 @@ export function buildDiagram(
 function witnessPredicate(reason: Finding | null): (flight: Flight) => boolean {
   const requests = new Set(reason?.witness?.requests.map(({ client, id }) => `${client} ${id}`));
   const deliveries = new Set(reason?.witness?.deliveries);
-  let delivered = 0;
+  let deliveryCount = 0;
   return ({ from, to, body }) =>
     isDelivery(to, body)
-      ? deliveries.has(delivered++)
+      ? deliveries.has(deliveryCount++)
       : requests.has(`${from} ${body.msg_id}`) || requests.has(`${to} ${body.in_reply_to}`);
 }
 
@@ -119,27 +120,33 @@ function isDelivery(to: string, { type }: Flight["body"]): boolean {
 
 function flightDrafts(
   flight: Flight,
-  laneOf: ReadonlyMap<string, number>,
+  laneByName: ReadonlyMap<string, number>,
   isWitness: boolean,
-): Draft[] {
+): DraftEvent[] {
   const { from, to, body, sentAt, endedAt, sentRank, endedRank, fate, isDuplicate } = flight;
-  const source = laneOf.get(from);
-  const target = laneOf.get(to);
-  const sent = { at: sentAt, rank: sentRank, flight, ...isWitness && { isWitness } };
-  if (source === undefined) return [{ ...sent, kind: "request", lane: target!, other: from }];
+  const source = laneByName.get(from);
+  const target = laneByName.get(to);
+  const sendFields = { at: sentAt, rank: sentRank, flight, ...isWitness && { isWitness } };
+  if (source === undefined) return [{ ...sendFields, kind: "request", lane: target!, other: from }];
   if (target === undefined) {
     return [{
-      ...sent,
+      ...sendFields,
       kind: isDelivery(to, body) ? "delivery" : "answer",
       lane: source,
       other: to,
     }];
   }
-  const copy = { fate, flight, ...isDuplicate && { isDuplicate } };
-  const send: Draft = { ...sent, ...copy, kind: "send", lane: source, other: target };
+  const copyFields: Pick<DraftEvent, "fate" | "flight" | "isDuplicate"> = { fate, flight, ...isDuplicate && { isDuplicate } };
+  const send: DraftEvent = {
+    ...sendFields,
+    ...copyFields,
+    kind: "send",
+    lane: source,
+    other: target,
+  };
   if (fate !== "arrived") return [send];
   return [send, {
-    ...copy,
+    ...copyFields,
     at: endedAt,
     rank: endedRank,
     kind: "arrival",
@@ -152,7 +159,7 @@ function faultDrafts(
   { healedAt, endedAt, requests }: RunRecord,
   faults: readonly FaultSpan[],
   names: readonly string[],
-): Draft[] {
+): DraftEvent[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     process === null ? describeLinks(links, names) : names[process]!;
   const { started, ended } = faultSteps(faults, nameOf);
@@ -165,36 +172,39 @@ function faultDrafts(
 }
 
 /** Keeps the events near a time, and all faults and witnesses. */
-function takeExcerpt(drafts: readonly Draft[], focus: Millis): Draft[] {
+function takeExcerpt(drafts: readonly DraftEvent[], focus: Millis): DraftEvent[] {
   const index = drafts.findIndex(({ at }) => at >= focus);
-  const first = excerptStart(index < 0 ? drafts.length : index, drafts.length, EVENTS_MAX);
-  const kept: Draft[] = [];
-  let omitted = 0;
+  const first = excerptStart(index < 0 ? drafts.length : index, drafts.length, MAX_EVENTS);
+  const excerpt: DraftEvent[] = [];
+  let omittedCount = 0;
   const closeGap = (at: Millis) => {
-    const text = `${omitted.toLocaleString("en-US")} events are omitted`;
-    if (omitted > 0) kept.push({ at, kind: "gap", lane: -1, text, rank: 0 });
-    omitted = 0;
+    const text = `${formatInteger(omittedCount)} events are omitted`;
+    if (omittedCount > 0) excerpt.push({ at, kind: "gap", lane: -1, text, rank: 0 });
+    omittedCount = 0;
   };
   for (const [i, draft] of drafts.entries()) {
-    if (i >= first && i < first + EVENTS_MAX || draft.isWitness || draft.kind === "fault") {
+    if (i >= first && i < first + MAX_EVENTS || draft.isWitness || draft.kind === "fault") {
       closeGap(draft.at);
-      kept.push(draft);
-    } else omitted++;
+      excerpt.push(draft);
+    } else omittedCount++;
   }
   closeGap(drafts.at(-1)?.at ?? 0);
-  return kept;
+  return excerpt;
 }
 
-function finalizeEvents(drafts: readonly Draft[]): DiagramEvent[] {
-  const ends = Map.groupBy(drafts.keys(), (index) => drafts[index]!.flight);
+function finalizeEvents(drafts: readonly DraftEvent[]): DiagramEvent[] {
+  const eventsByFlight = Map.groupBy(drafts.keys(), (index) => drafts[index]!.flight);
   return drafts.map(({ rank: _, flight, ...event }, index) => {
-    const twin = flight && ends.get(flight)!.find((other) => other !== index);
-    const hasText = flight !== undefined && (twin === undefined || event.kind === "send");
+    const pairedEvent = flight && eventsByFlight.get(flight)!.find((i) => i !== index);
+    const hasText = flight !== undefined && (pairedEvent === undefined || event.kind === "send");
     return {
       ...event,
       at: roundToMicros(event.at),
-      ...twin !== undefined && { twin },
-      ...hasText && { text: briefJson(flight.body, event.isWitness ? WITNESS_TEXT_MAX : TEXT_MAX) },
+      ...pairedEvent !== undefined && { twin: pairedEvent },
+      ...hasText &&
+        {
+          text: briefJson(flight.body, event.isWitness ? MAX_WITNESS_TEXT_LENGTH : MAX_TEXT_LENGTH),
+        },
     };
   });
 }

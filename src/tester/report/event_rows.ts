@@ -21,7 +21,7 @@ export interface RowFilter {
   readonly search: string;
 }
 
-const FATES = {
+const OUTCOME_SUFFIXES = {
   arrived: "",
   lost: " (lost)",
   cut: " (cut off)",
@@ -33,9 +33,11 @@ const FATES = {
  * Returns the indices of the events that pass the filter. Both ends of a message pass, or neither.
  */
 export function filterRows({ events }: RunDiagram, { hidden, lane, search }: RowFilter): number[] {
-  const wanted = search.trim().replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+  const escapedSearch = search.trim().replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
   const pattern = new RegExp(
-    `${/^\d/.test(wanted) ? "(?<!\\d)" : ""}${wanted}${/\d$/.test(wanted) ? "(?!\\d)" : ""}`,
+    `${/^\d/.test(escapedSearch) ? "(?<!\\d)" : ""}${escapedSearch}${
+      /\d$/.test(escapedSearch) ? "(?!\\d)" : ""
+    }`,
     "i",
   );
   return [...events.keys()].filter((index) => {
@@ -51,22 +53,24 @@ export function eventText(events: readonly DiagramEvent[], { text, twin }: Diagr
   return text ?? events[twin!]!.text!;
 }
 
-/** Returns the text that precedes it, such as "n0 sends to n1 (lost)". */
+/** Returns a row's heading, such as "n0 sends to n1 (lost)". */
 export function eventHeading(lanes: readonly string[], event: DiagramEvent): string {
   const { kind, lane, other, fate = "arrived", isDuplicate } = event;
   const name = lanes[lane];
-  const peer = typeof other === "number" ? lanes[other] : other;
+  const peerName = typeof other === "number" ? lanes[other] : other;
   switch (kind) {
     case "request":
-      return `${peer} asks ${name}`;
+      return `${peerName} asks ${name}`;
     case "answer":
-      return `${name} answers ${peer}`;
+      return `${name} answers ${peerName}`;
     case "delivery":
       return `${name} delivers`;
     case "send":
-      return `${name} sends to ${peer}${isDuplicate ? " (duplicate)" : ""}${FATES[fate]}`;
+      return `${name} sends to ${peerName}${isDuplicate ? " (duplicate)" : ""}${
+        OUTCOME_SUFFIXES[fate]
+      }`;
     case "arrival":
-      return `${name} receives from ${peer}${isDuplicate ? " again" : ""}`;
+      return `${name} receives from ${peerName}${isDuplicate ? " again" : ""}`;
     case "stderr":
       return `${name}:`;
     default:

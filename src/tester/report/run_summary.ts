@@ -23,7 +23,9 @@ export interface RequestSummary {
   readonly latencyMs: Percentiles | null;
 }
 
-/** These are also fields of a JSON event. */
+/**
+ * The statistics of a run. The field names, including `asked`, are part of the `trial` JSON event.
+ */
 export interface RunSummary {
   readonly requests: readonly RequestSummary[];
   /** Requests that weren't sent because all clients of their node were busy. */
@@ -52,12 +54,14 @@ export function summarize(
   const requests = record.requests.filter(({ isFinal }) => !isFinal);
   return {
     requests: [...Map.groupBy(requests, ({ body }) => body.type)]
-      .map(([type, ofType]) => summarizeRequests(type, ofType)).sort((a, b) =>
+      .map(([type, typeRequests]) => summarizeRequests(type, typeRequests)).sort((a, b) =>
         a.type < b.type ? -1 : 1
       ),
     skipped,
     messages,
-    messagesPerRequest: requests.length === 0 ? null : rounded(messages / requests.length),
+    messagesPerRequest: requests.length === 0
+      ? null
+      : roundToThousandths(messages / requests.length),
     messageTypes: Object.fromEntries([...types].sort(([, a], [, b]) => b - a)),
     lost,
     cut,
@@ -84,20 +88,25 @@ function summarizeRequests(type: string, requests: readonly Request[]): RequestS
 
 function roundedPercentiles(values: readonly number[]): Percentiles | null {
   const stats = percentiles(Float64Array.from(values));
-  return stats && { p50: rounded(stats.p50), p99: rounded(stats.p99), max: rounded(stats.max) };
+  return stats &&
+    {
+      p50: roundToThousandths(stats.p50),
+      p99: roundToThousandths(stats.p99),
+      max: roundToThousandths(stats.max),
+    };
 }
 
 /** Computes percentiles from a histogram in tenths of a millisecond, rounding up. */
 function latenessPercentiles(counts: Uint32Array): Percentiles | null {
   const total = sum(counts);
   const atRank = (fraction: number) => {
-    let seen = 0;
-    return (1 + counts.findIndex((count) => (seen += count) >= fraction * total)) / 10;
+    let cumulative = 0;
+    return (1 + counts.findIndex((count) => (cumulative += count) >= fraction * total)) / 10;
   };
   return total === 0 ? null : { p50: atRank(0.5), p99: atRank(0.99), max: atRank(1) };
 }
 
-function rounded(value: number): number {
+function roundToThousandths(value: number): number {
   return Math.round(1000 * value) / 1000;
 }
 
@@ -114,29 +123,29 @@ export function requestTable({ requests }: RunSummary): [string[], string[][]] {
 }
 
 /** With at least this much lateness, latencies reflect the machine more than the program. */
-const LATE_MS = 20;
+const LATENESS_WARNING_MS = 20;
 
 /** Describes the other statistics in sentences. */
-export function describeSummary(summary: RunSummary, isFull: boolean): string[] {
+export function describeSummary(summary: RunSummary, hitAnswerLimit: boolean): string[] {
   const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
     summary;
-  const asked = sumBy(requests, ({ asked }) => asked);
-  const perRequest = asked === 0 || messages === 0
+  const requestCount = sumBy(requests, ({ asked: requestCount }) => requestCount);
+  const perRequest = requestCount === 0 || messages === 0
     ? ""
-    : `, ${formatAverage(messages, asked)} per request`;
-  const fates = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
-    .flatMap(([fate, count]) => count === 0 ? [] : `${formatCount(count)} ${fate}`);
+    : `, ${formatAverage(messages, requestCount)} per request`;
+  const faultCounts = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
+    .flatMap(([label, count]) => count === 0 ? [] : `${formatCount(count)} ${label}`);
   const format = (stats: Percentiles) =>
     `p50 ${formatMs(stats.p50)}, p99 ${formatMs(stats.p99)}, max ${formatMs(stats.max)}`;
   return [
     `Messages between nodes: ${formatCount(messages)}${perRequest}${
-      fates.length === 0 ? "" : `; ${fates.join(", ")}`
+      faultCounts.length === 0 ? "" : `; ${faultCounts.join(", ")}`
     }.`,
     staleMs !== null && `Stale reads after an acknowledgement: ${format(staleMs)}.`,
     deliveredMs !== null && `Time until all nodes had delivered: ${format(deliveredMs)}.`,
     skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
-    isFull && "Clients stopped early: their answers had reached 256 MiB.",
-    lateMs !== null && lateMs.p99 >= LATE_MS &&
+    hitAnswerLimit && "Clients stopped early: their answers had reached 256 MiB.",
+    lateMs !== null && lateMs.p99 >= LATENESS_WARNING_MS &&
     `This machine was too busy to hand messages over in time; they were late by ${format(lateMs)}.`,
   ].filter((sentence) => sentence !== false);
 }

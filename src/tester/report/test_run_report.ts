@@ -45,7 +45,7 @@ export interface TestRunReportInput
 }
 
 /** More dots than this would stall a browser. */
-const REQUESTS_MAX = 4000;
+const MAX_CHARTED_REQUESTS = 4000;
 
 export function testRunReport(input: TestRunReportInput): TestRunReport {
   const {
@@ -59,10 +59,12 @@ export function testRunReport(input: TestRunReportInput): TestRunReport {
   } = input;
   const faults = injectedFaults(record);
   const loadRequests = record.requests.filter(({ isFinal }) => !isFinal);
-  const stride = Math.ceil(loadRequests.length / REQUESTS_MAX);
+  const stride = Math.ceil(loadRequests.length / MAX_CHARTED_REQUESTS);
   return {
     ...buildDiagram(record, transcript, faults, reason),
-    findings: findings.map((each) => each.property === reason?.property ? reason : each)
+    findings: findings.map((runFinding) =>
+      runFinding.property === reason?.property ? reason : runFinding
+    )
       .map(({ witness: _, ...finding }) => finding),
     reason: reason?.property ?? null,
     stderrExcerpt,

@@ -21,11 +21,11 @@ const LONG_NUMBER = /\d{16}/;
  * The maximum nesting depth: far more than any message needs, and far less than overflows the
  * stack.
  */
-const DEPTH_MAX = 500;
+const MAX_DEPTH = 500;
 
-const SHOWN_LENGTH = 120;
+const MAX_QUOTED_LENGTH = 120;
 
-const FORM = `A message is {"src": ..., "dest": ..., "body": {...}}`;
+const MESSAGE_FORMAT_HINT = `A message is {"src": ..., "dest": ..., "body": {...}}`;
 
 /** Splits a stream of text into lines. */
 export class LineSplitter {
@@ -63,8 +63,8 @@ export function parseLine(text: string): Message | Diagnostic | null {
   // This also removes a carriage return and a byte order mark.
   const line = text.trim();
   if (line === "") return null;
-  if (line.length > 2 * DEPTH_MAX && isTooDeep(line)) {
-    const sentence = `printed a line that is nested more than ${DEPTH_MAX} deep: ${
+  if (line.length > 2 * MAX_DEPTH && isTooDeep(line)) {
+    const sentence = `printed a line that is nested more than ${MAX_DEPTH} deep: ${
       truncateLine(line)
     }`;
     return { sentence, advice: "Does a message contain the previous one?" };
@@ -90,7 +90,7 @@ export function parseLine(text: string): Message | Diagnostic | null {
 
 /** Truncates a line for an error message. */
 export function truncateLine(line: string): string {
-  return truncate(line, SHOWN_LENGTH);
+  return truncate(line, MAX_QUOTED_LENGTH);
 }
 
 /**
@@ -113,7 +113,7 @@ function isObject(value: unknown): value is Body {
 function isTooDeep(line: string): boolean {
   let depth = 0;
   let inString = false;
-  for (let i = 0; i < line.length && depth <= DEPTH_MAX; i++) {
+  for (let i = 0; i < line.length && depth <= MAX_DEPTH; i++) {
     const character = line[i];
     if (character === "\\") i++;
     else if (character === '"') inString = !inString;
@@ -121,7 +121,7 @@ function isTooDeep(line: string): boolean {
     else if (character === "[" || character === "{") depth++;
     else if (character === "]" || character === "}") depth--;
   }
-  return depth > DEPTH_MAX;
+  return depth > MAX_DEPTH;
 }
 
 /** Guesses why a line isn't JSON. */
@@ -142,12 +142,14 @@ function adviseOnSyntax(line: string): string {
 }
 
 function adviseOnShape(value: unknown): string {
-  if (typeof value === "string") return `${FORM}, not a string: was it encoded twice?`;
-  if (!isObject(value)) return `${FORM}: print everything else to stderr`;
+  if (typeof value === "string") {
+    return `${MESSAGE_FORMAT_HINT}, not a string: was it encoded twice?`;
+  }
+  if (!isObject(value)) return `${MESSAGE_FORMAT_HINT}: print everything else to stderr`;
   const name = ["src", "dest"].find((name) => typeof value[name] !== "string") ?? "body";
   if (name === "src" && value.src === null) return `"src" is null: keep the "node_id" of init`;
-  if (value[name] === undefined) return `${FORM}, and this one has no "${name}"`;
-  return `${FORM}, with names as strings, and this one has "${name}": ${
+  if (value[name] === undefined) return `${MESSAGE_FORMAT_HINT}, and this one has no "${name}"`;
+  return `${MESSAGE_FORMAT_HINT}, with names as strings, and this one has "${name}": ${
     briefJson(value[name], 40)
   }`;
 }

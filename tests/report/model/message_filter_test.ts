@@ -33,13 +33,13 @@ Deno.test("an empty filter matches all messages", () => {
 
 Deno.test("invalid filters are rejected with a reason", () => {
   const reasons = {
-    "3": /There is no process 3/,
-    "paris": /There is no process paris/,
-    "7:1": /There is no process 7/,
-    "1:x": /1:x is not a message/,
-    "1:": /1: is not a message/,
-    ":": /: is not a message: write/,
-    "1:5-2": /1:5-2 ends before it begins/,
+    "3": /No such process: 3/,
+    "paris": /No such process: paris/,
+    "7:1": /No such process: 7/,
+    "1:x": /Invalid message 1:x:/,
+    "1:": /Invalid message 1::/,
+    ":": /Invalid message :: expected/,
+    "1:5-2": /Invalid range 1:5-2/,
   };
   for (const [text, reason] of Object.entries(reasons)) {
     assert.throws(() => MessageFilter.parse(text, NAMES), { name: "RangeError", message: reason });
@@ -51,7 +51,7 @@ Deno.test("messages that don't exist are rejected", () => {
   for (const text of ["0:0", "2:99999", "1:3, 1:21-40"]) {
     assert.throws(() => MessageFilter.parse(text, NAMES, exists), {
       name: "RangeError",
-      message: `There is no message ${text.split(" ").at(-1)} here`,
+      message: `No such message: ${text.split(" ").at(-1)}`,
     });
   }
   assert.ok(MessageFilter.parse("1:15-40 0", NAMES, exists).has(1, 20));

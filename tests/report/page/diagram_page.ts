@@ -286,9 +286,9 @@ browserTest(
     await messages.fill("0:1-3");
     await awaitText(page, ".diagram-status", /only 3 of 4 processes and only the messages 0:1-3/);
     await messages.fill("9:1");
-    await awaitText(page, "#diagram-complaint", /There is no process 9/);
+    await awaitText(page, "#diagram-filter-error", /No such process: 9/);
     await messages.fill("0:31");
-    await awaitText(page, "#diagram-complaint", /There is no message 0:31 here/);
+    await awaitText(page, "#diagram-filter-error", /No such message: 0:31/);
     assert.equal(await messages.getAttribute("aria-invalid"), "true");
 
     // An event that is selected elsewhere is shown, even if it was hidden.

@@ -63,10 +63,11 @@ const WRONG: Readonly<Record<string, RegExp>> = {
   "ada echo ./a\nben ecko ./b": /^class.txt:2: There is no workload "ecko": did you mean echo\?$/,
   "ada echo --nodes 2 ./a": /^class.txt:1: expected OPTIONS -- COMMAND/,
   "ada echo --nodes x -- ./a": /^class.txt:1: --nodes: expected a whole number/,
-  "ada echo --order fifo -- ./a": /^class.txt:1: --order: is for multicast/,
+  "ada echo --order fifo -- ./a": /^class.txt:1: --order: applies only to multicast/,
   "ada echo ./a 'b": /^class.txt:1: a ' isn't closed$/,
-  "ada echo cd ada && ./a": /^class.txt:1: && is for a shell: write sh -c/,
-  "ada echo ./a\n\nada echo ./b": /^class.txt:3: "ada" has echo on line 1, too$/,
+  "ada echo cd ada && ./a": /^class.txt:1: && needs a shell: use sh -c/,
+  "ada echo ./a\n\nada echo ./b":
+    /^class.txt:3: duplicate entry for "ada" and echo \(first on line 1\)$/,
 };
 
 Deno.test("errors in a class file name their line", async () => {

@@ -336,7 +336,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "echo --node-count 3 -- cat": /unknown option "--node-count": write --nodes/,
   "broadcast --topology tree4 -- cat": /use --neighbours tree4/,
   "broadcast --topology nowhere -- cat": /--topology: No topology "nowhere"/,
-  "echo --order fifo -- cat": /--order: is for multicast, not for echo/,
+  "echo --order fifo -- cat": /--order: applies only to multicast, not to echo/,
   "g-set --nodes 3 --crash n3@1s -- cat": /--crash: there is no process 3, only 0 to 2\n/,
   "g-set --nodes 1 --crash 0@1s -- cat": /--crash: no node would be left/,
   "g-set --time 1s --stop 0@1s-2s -- cat": /--time: after 1s the run is over, .* until 2s/,
@@ -344,7 +344,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "multicast --faults restart -- cat": /--faults: in multicast, a node that crashes stays dead/,
   "g-set --clients 4 -- cat": /--clients: each of the 5 nodes needs one/,
   "g-set --rate 100000 --time 20 -- cat": /--rate: a run has at most 1000000 requests/,
-  "g-set --runs 2 --trace -- cat": /--trace: is for one run/,
+  "g-set --runs 2 --trace -- cat": /--trace: can't be used with --runs/,
   "--grade no-such-file": /no-such-file: no such file/,
 };
 

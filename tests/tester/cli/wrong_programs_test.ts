@@ -39,7 +39,7 @@ const EXPECTED: Readonly<Record<string, readonly [property: string, expected: Re
   NeverRepairs: ["agreement", SENT_AGAIN],
   DeliversWhatOnlyItHas: ["agreement", /^n0 delivered n0:1, but n1 never did. n0 crashed/],
   KeepsItsOwnLogs: ["uniqueness", /one offset has two messages/],
-  PollsBehindTheOffset: ["completeness", /left it out of a poll from offset/],
+  PollsBehindTheOffset: ["completeness", /omitted it from a poll from offset/],
   CommitsWhatWasSent: ["resumption", /but no client had committed offset/],
   ReadsItsOwnCopy: ["linearizability", /from a stale copy/],
   NeedsNoMajority: ["linearizability", /before enough other nodes have a write/],

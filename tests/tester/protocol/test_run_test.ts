@@ -69,7 +69,7 @@ Deno.test("clients send requests at the given rate, for the given time", () => {
   assert.ok(requests.at(-1)!.requestedAt <= 4000 && requests.at(-1)!.requestedAt > 3980);
 });
 
-Deno.test("a seed decides all requests and the fate of each message", () => {
+Deno.test("a seed decides all requests and the outcome of each message", () => {
   const run = (seed: number) =>
     JSON.stringify(virtualRun(gossip, { workload: "broadcast", link: BAD_LINK, seed }).flights);
   assert.equal(run(7), run(7));

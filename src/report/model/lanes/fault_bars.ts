@@ -13,17 +13,17 @@ interface FaultStyle {
 }
 
 /** Patterns from `fault_patterns.ts`, so that fills differ by more than colour. */
-const STOPPED = { fill: "url(#stopped)", opacity: 1 } as const;
-const DELAYED = { fill: "url(#delayed)", opacity: 1 } as const;
+const STOPPED_FILL = { fill: "url(#stopped)", opacity: 1 } as const;
+const DELAYED_FILL = { fill: "url(#delayed)", opacity: 1 } as const;
 
 const STYLES: Readonly<Record<FaultSpan["kind"], FaultStyle>> = {
   late: { label: "not started", fill: "var(--muted)", opacity: 0.18 },
-  crash: { label: "crashed", ...STOPPED },
+  crash: { label: "crashed", ...STOPPED_FILL },
   leave: { label: "left", fill: "var(--muted)", opacity: 0.3 },
-  pause: { label: "paused", ...DELAYED },
-  cut: { label: "cut", ...STOPPED, stroke: "var(--bad)" },
-  clog: { label: "blocked", ...DELAYED, stroke: "var(--warn)" },
-  store: { label: "disk full", ...DELAYED },
+  pause: { label: "paused", ...DELAYED_FILL },
+  cut: { label: "cut", ...STOPPED_FILL, stroke: "var(--bad)" },
+  clog: { label: "blocked", ...DELAYED_FILL, stroke: "var(--warn)" },
+  store: { label: "disk full", ...DELAYED_FILL },
   clock: { label: "", fill: "var(--warn)", opacity: 1 },
   restore: { label: "", fill: "var(--bad)", opacity: 1 },
   deletion: { label: "", fill: "var(--bad)", opacity: 1 },
@@ -38,9 +38,9 @@ const INSTANT_NAMES: Readonly<Partial<Record<FaultSpan["kind"], string>>> = {
 
 /** The number of link fault rows in a lane, and the maximum number of such lanes. */
 const LINK_ROWS = 2;
-const LINK_LANES_MAX = 4;
+const MAX_LINK_LANES = 4;
 /** Faults that don't fit are drawn in the last row, over others. */
-const LAST_ROW = LINK_ROWS * LINK_LANES_MAX - 1;
+const LAST_ROW = LINK_ROWS * MAX_LINK_LANES - 1;
 
 /** Returns a full-height bar in the affected process's lane for each process fault. */
 export function processFaults(
@@ -63,15 +63,17 @@ export function processFaults(
   );
 }
 
-/** Like `processFaults`, for the one process that has no number, such as the coordinator. */
+/** Like `buildProcessFaultBars`, for a server without a process number, such as the coordinator. */
 export function otherFaults(
   faults: readonly FaultSpan[],
   name: string,
   lane: number,
   durationMs: number,
 ): LaneBar[] {
-  const matching = faults.filter(({ process, links }) => process === null && links.length === 0);
-  return matching.map(({ kind, at, end }) =>
+  const serverFaults = faults.filter(({ process, links }) =>
+    process === null && links.length === 0
+  );
+  return serverFaults.map(({ kind, at, end }) =>
     bar({
       kind,
       lane,
@@ -126,14 +128,14 @@ export function phaseRules(healedAt: number, settledAt: number | null = null): L
 export function faultRows(
   faults: readonly FaultSpan[],
   names: readonly string[],
-  other: string,
+  serverName: string,
 ): string[][] {
   return faults.map(({ kind, process, links, at, end }) => [
     INSTANT_NAMES[kind] ?? STYLES[kind].label,
     links.length > 0
       ? describeLinks(links, names)
       : process === null
-      ? other
+      ? serverName
       : names[process] ?? "",
     formatAt(at),
     end === null ? "the end" : formatAt(end),
@@ -141,7 +143,7 @@ export function faultRows(
 }
 
 /** The maximum number of links to name. */
-const LINKS_NAMED_MAX = 4;
+const MAX_LINKS_NAMED = 4;
 
 /** Names links, as in `node 0 ⇄ all others` or `a ⇄ b, c → d`. Long lists are truncated. */
 export function describeLinks(links: FaultSpan["links"], names: readonly string[]): string {
@@ -154,16 +156,16 @@ export function describeLinks(links: FaultSpan["links"], names: readonly string[
   );
   const isolated = findIsolated(links, names.length);
   if (isolated !== null && labels.length > 1) return `${nameOf(isolated)} ⇄ all others`;
-  if (labels.length <= LINKS_NAMED_MAX) return labels.join(", ");
-  return `${labels.slice(0, LINKS_NAMED_MAX).join(", ")} and ${
-    labels.length - LINKS_NAMED_MAX
+  if (labels.length <= MAX_LINKS_NAMED) return labels.join(", ");
+  return `${labels.slice(0, MAX_LINKS_NAMED).join(", ")} and ${
+    labels.length - MAX_LINKS_NAMED
   } more`;
 }
 
 /** Returns the process that is cut off from all others in both directions, or null. */
-function findIsolated(links: FaultSpan["links"], size: number): number | null {
-  if (links.length !== 2 * (size - 1)) return null;
-  for (let process = 0; process < size; process++) {
+function findIsolated(links: FaultSpan["links"], processCount: number): number | null {
+  if (links.length !== 2 * (processCount - 1)) return null;
+  for (let process = 0; process < processCount; process++) {
     if (links.every(({ from, to }) => from === process || to === process)) return process;
   }
   return null;

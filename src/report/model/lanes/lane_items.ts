@@ -18,7 +18,6 @@ export interface LaneBar {
   /** Shown if there is room. */
   readonly label: string;
   readonly labelColor: string;
-  /** The tooltip. */
   readonly tip: string;
 }
 
@@ -44,7 +43,7 @@ export interface LaneLine {
   readonly to: number;
 }
 
-/** A time marked in all lanes. */
+/** A vertical line through all lanes, which marks a time. */
 export interface LaneRule {
   readonly at: number;
   readonly label: string;
@@ -86,13 +85,13 @@ export function visibleBars(
     if (item.to < from || item.from > to) continue;
     const key = `${item.kind} ${item.lane} ${item.top}`;
     if (item.to - item.from < pixelMs && item.to < (drawnTo.get(key) ?? -Infinity)) continue;
-    const shown = {
+    const clipped = {
       ...item,
       from: Math.max(item.from, from),
       to: Math.min(Math.max(item.to, item.from + pixelMs / 2), to),
     };
-    drawnTo.set(key, shown.from + pixelMs);
-    visible.push(shown);
+    drawnTo.set(key, clipped.from + pixelMs);
+    visible.push(clipped);
   }
   return visible;
 }
@@ -100,12 +99,12 @@ export function visibleBars(
 /** Assigns each span to the first free row, using at most `max` rows. */
 export function assignRows(
   spans: readonly { readonly from: number; readonly to: number }[],
-  max: number,
+  maxRows: number,
 ): number[] {
   const freeFrom: number[] = [];
   return spans.map(({ from, to }) => {
-    const free = freeFrom.findIndex((time) => time <= from);
-    const row = free >= 0 ? free : Math.min(freeFrom.length, max - 1);
+    const freeRow = freeFrom.findIndex((time) => time <= from);
+    const row = freeRow >= 0 ? freeRow : Math.min(freeFrom.length, maxRows - 1);
     freeFrom[row] = Math.max(to, freeFrom[row] ?? 0);
     return row;
   });
@@ -123,12 +122,12 @@ const CELL_PX = 2;
 
 /** Keeps only the first of identical items that would be drawn on top of each other. */
 export function dropOverlapping<T>(items: readonly T[], locate: (item: T) => DrawnPoint): T[] {
-  const taken = new Set<string>();
+  const occupiedCells = new Set<string>();
   return items.filter((item) => {
     const { x, y, styleKey } = locate(item);
     const cell = `${Math.floor(x / CELL_PX)} ${Math.floor(y / CELL_PX)} ${styleKey}`;
-    if (taken.has(cell)) return false;
-    taken.add(cell);
+    if (occupiedCells.has(cell)) return false;
+    occupiedCells.add(cell);
     return true;
   });
 }

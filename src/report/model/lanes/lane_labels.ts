@@ -3,9 +3,8 @@
 import { assignRows, type LaneBar, type LaneMark, type LaneRule } from "./lane_items.ts";
 import type { TimeSpan } from "./window_bounds.ts";
 
-/** The width of a letter and the height of a label, in pixels. */
 export const LETTER_PX = 7;
-const LINE_PX = 13;
+const LINE_HEIGHT_PX = 13;
 /** The gap around a label, and half the size of a mark, in pixels. */
 const GAP_PX = 4;
 const MARK_PX = 6;
@@ -39,7 +38,7 @@ export function barLabels(
   marks: readonly LaneMark[],
   { msPerPixel, laneHeight }: LaneScale,
 ): BarLabel[] {
-  const taken: Box[] = marks.filter(({ symbol }) => symbol !== "tick").map(
+  const occupied: Box[] = marks.filter(({ symbol }) => symbol !== "tick").map(
     ({ at, lane, y }) => ({
       left: at / msPerPixel - MARK_PX,
       right: at / msPerPixel + MARK_PX,
@@ -50,16 +49,18 @@ export function barLabels(
   const slack = ({ from, to, label }: LaneBar) =>
     (to - from) / msPerPixel - labelWidth(label) - 1.5 * GAP_PX;
   const candidates = bars.filter((bar) =>
-    bar.label !== "" && (bar.bottom - bar.top) * laneHeight >= LINE_PX - 1 && slack(bar) > 0
+    bar.label !== "" && (bar.bottom - bar.top) * laneHeight >= LINE_HEIGHT_PX - 1 && slack(bar) > 0
   );
   candidates.sort((a, b) => slack(a) - slack(b));
   return candidates.flatMap((bar) => {
     const middle = (bar.lane + (bar.top + bar.bottom) / 2) * laneHeight;
-    const near = taken.filter((box) => Math.abs(box.middle - middle) < (box.height + LINE_PX) / 2);
-    const first = bar.from / msPerPixel + GAP_PX;
-    const left = firstFreePosition(near, first, labelWidth(bar.label));
-    if (left > first + slack(bar)) return [];
-    taken.push({ left, right: left + labelWidth(bar.label), middle, height: LINE_PX });
+    const nearbyBoxes = occupied.filter((box) =>
+      Math.abs(box.middle - middle) < (box.height + LINE_HEIGHT_PX) / 2
+    );
+    const minLeft = bar.from / msPerPixel + GAP_PX;
+    const left = firstFreePosition(nearbyBoxes, minLeft, labelWidth(bar.label));
+    if (left > minLeft + slack(bar)) return [];
+    occupied.push({ left, right: left + labelWidth(bar.label), middle, height: LINE_HEIGHT_PX });
     return [{ bar, at: left * msPerPixel }];
   });
 }
@@ -67,11 +68,11 @@ export function barLabels(
 /** Returns the first position at or after `left` where a label of this width fits. */
 function firstFreePosition(boxes: readonly Box[], left: number, width: number): number {
   const sorted = [...boxes].sort((a, b) => a.left - b.left);
-  let free = left;
+  let position = left;
   for (const box of sorted) {
-    if (box.left < free + width && box.right > free) free = box.right + GAP_PX;
+    if (box.left < position + width && box.right > position) position = box.right + GAP_PX;
   }
-  return free;
+  return position;
 }
 
 /** The label of a marked time, above the lanes. */

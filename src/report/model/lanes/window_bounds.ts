@@ -6,17 +6,17 @@ export interface TimeSpan {
   readonly to: number;
 }
 
-const SPAN_MIN_MS = 1;
+const MIN_SPAN_MS = 1;
 
 /** The fraction of the window's width by which one step moves it. */
-const STEP = 0.5;
+const STEP_FRACTION = 0.5;
 
 /** Moves and zooms a window within a run. */
 export class WindowBounds {
   readonly durationMs: number;
 
   constructor(durationMs: number) {
-    this.durationMs = Math.max(durationMs, SPAN_MIN_MS);
+    this.durationMs = Math.max(durationMs, MIN_SPAN_MS);
   }
 
   get whole(): TimeSpan {
@@ -36,7 +36,7 @@ export class WindowBounds {
 
   /** Moves the window one step earlier (-1) or later (1); half of it stays visible. */
   step(window: TimeSpan, direction: -1 | 1): TimeSpan {
-    return this.move(window, direction * STEP);
+    return this.move(window, direction * STEP_FRACTION);
   }
 
   /** Zooms by a factor, keeping `at` in place. */
@@ -51,7 +51,7 @@ export class WindowBounds {
 
   /** Returns the nearest window of the same duration within the run, or else the whole run. */
   fit({ from, to }: TimeSpan): TimeSpan {
-    const span = Math.min(Math.max(to - from, SPAN_MIN_MS), this.durationMs);
+    const span = Math.min(Math.max(to - from, MIN_SPAN_MS), this.durationMs);
     const first = Math.min(Math.max(from, 0), this.durationMs - span);
     return { from: first, to: first + span };
   }

@@ -47,20 +47,22 @@ export interface FaultSteps {
 export function faultSteps<F extends Fault>(
   faults: readonly F[],
   nameOf: (fault: F) => string,
-  numberOf: (process: number | null) => number = Number,
+  toStepProcess: (process: number | null) => number = Number,
 ): FaultSteps {
-  const step = (fault: F, at: number | null, text: string | null): Step[] => {
+  const makeStep = (fault: F, at: number | null, text: string | null): Step[] => {
     const { links, process } = fault;
     if (at === null || text === null) return [];
-    const ends = new Set(links.flatMap(({ from, to }) => [numberOf(from), numberOf(to)]));
+    const endpoints = new Set(
+      links.flatMap(({ from, to }) => [toStepProcess(from), toStepProcess(to)]),
+    );
     const name = nameOf(fault);
     return links.length > 0
-      ? [{ at, processes: [...ends], kind: "fault", text: `${text}: ${name}` }]
-      : [{ at, processes: [numberOf(process)], kind: "fault", text: `${name} ${text}` }];
+      ? [{ at, processes: [...endpoints], kind: "fault", text: `${text}: ${name}` }]
+      : [{ at, processes: [toStepProcess(process)], kind: "fault", text: `${name} ${text}` }];
   };
   return {
-    started: faults.flatMap((fault) => step(fault, fault.at, FAULT_TEXTS[fault.kind][0])),
-    ended: faults.flatMap((fault) => step(fault, fault.end, FAULT_TEXTS[fault.kind][1])),
+    started: faults.flatMap((fault) => makeStep(fault, fault.at, FAULT_TEXTS[fault.kind][0])),
+    ended: faults.flatMap((fault) => makeStep(fault, fault.end, FAULT_TEXTS[fault.kind][1])),
   };
 }
 
@@ -76,11 +78,11 @@ export function simulationSteps(
   protocolSteps: readonly Step[],
   violations: readonly LocatedViolation[],
   names: readonly string[],
-  numberOf: (process: number | null) => number = Number,
+  toStepProcess: (process: number | null) => number = Number,
 ): Step[] {
   const nameOf = ({ links, process }: FaultSpan) =>
-    links.length > 0 ? describeLinks(links, names) : names[numberOf(process)]!;
-  const { started, ended } = faultSteps(faults, nameOf, numberOf);
+    links.length > 0 ? describeLinks(links, names) : names[toStepProcess(process)]!;
+  const { started, ended } = faultSteps(faults, nameOf, toStepProcess);
   const healed: Step = { at: healedAt, processes: [], kind: "fault", text: "the faults ended" };
   const violationSteps = run.properties.flatMap(({ property, sentence, isPromised }): Step[] => {
     if (sentence === null) return [];
@@ -88,7 +90,7 @@ export function simulationSteps(
     return [{
       // Violations without a location come last.
       at: located?.at ?? durationMs,
-      processes: located?.points.map(([process]) => numberOf(process)) ?? [],
+      processes: located?.points.map(([process]) => toStepProcess(process)) ?? [],
       ...describeViolationStep(property, sentence, isPromised),
     }];
   });

@@ -1,6 +1,6 @@
 /**
- * Lists the steps of an ordered multicast run: its events, the fates of message copies, and faults.
- * Doesn't use the DOM.
+ * Lists the steps of an ordered multicast run: its events, the outcomes of message copies, and
+ * faults. Doesn't use the DOM.
  */
 
 import { isDemanded } from "../../checked_properties.ts";
@@ -59,18 +59,19 @@ export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
     : [{ at: healedAt + startAt, processes: [], kind: "fault", text: "the network healed" }];
   return sortByTime([
     ...toOrderSteps([...ended, ...healed]),
-    ...insertViewSteps(eventSteps(scene), scene),
-    ...flights.filter(isVisible).flatMap((line) => flightSteps(line, scene)),
+    ...insertViewSteps(buildEventSteps(scene), scene),
+    ...flights.filter(isVisible).flatMap((line) => buildFlightSteps(line, scene)),
     ...toOrderSteps(started),
-    ...unlocatedViolations(scene).map((step) => ({ ...step, events: [], flight: null })),
+    ...buildUnlocatedViolationSteps(scene).map((step) => ({ ...step, events: [], flight: null })),
   ]);
 }
 
 /**
- * Returns the violations that have no event, such as a process that never finished. They come last.
+ * Returns steps for violations without an event, such as a process that never finished. These steps
+ * come last.
  */
-function unlocatedViolations({ index, report }: Scene): Step[] {
-  const at = index.columns.at.reduce((latest, each) => each > latest ? each : latest, 0);
+function buildUnlocatedViolationSteps({ index, report }: Scene): Step[] {
+  const at = index.columns.at.reduce((latest, time) => time > latest ? time : latest, 0);
   return report.verdicts
     .filter((verdict) => verdict.outcome === "violated" && eventOfVerdict(index, verdict) === NONE)
     .map((verdict) => ({ at, processes: [], ...describeVerdict(verdict) }));
@@ -86,12 +87,12 @@ function insertViewSteps(
   { group, names, report }: Scene,
 ): OrderStep[] {
   if (group === null) return [...steps];
-  let pending = viewSteps(group.views, names, report.views ?? []);
-  const all: OrderStep[] = [];
+  let pending = buildViewSteps(group.views, names, report.views ?? []);
+  const merged: OrderStep[] = [];
   let latest = 0;
   const addViewStep = (step: ViewStep) => {
     latest = Math.max(latest, step.at);
-    all.push({ ...step, at: latest, events: [], flight: null });
+    merged.push({ ...step, at: latest, events: [], flight: null });
   };
   for (const step of steps) {
     const event = step.events[0]!;
@@ -99,17 +100,17 @@ function insertViewSteps(
       after < event && (before <= event || at < step.at);
     if (pending.some(isDue)) {
       pending.filter(isDue).forEach(addViewStep);
-      pending = pending.filter((each) => !isDue(each));
+      pending = pending.filter((pendingStep) => !isDue(pendingStep));
     }
     latest = Math.max(latest, step.at);
-    all.push({ ...step, at: latest });
+    merged.push({ ...step, at: latest });
   }
   pending.forEach(addViewStep);
-  return all;
+  return merged;
 }
 
 /** Returns a step for each event, followed by steps for the violations at that event. */
-function eventSteps(scene: Scene): OrderStep[] {
+function buildEventSteps(scene: Scene): OrderStep[] {
   const { index, shown, report } = scene;
   const { at, process } = index.columns;
   const violationsByEvent = Map.groupBy(
@@ -120,9 +121,9 @@ function eventSteps(scene: Scene): OrderStep[] {
   let latest = 0;
   return [...shown].flatMap((event) => {
     if (at[event]! > latest) latest = at[event]!;
-    const moment = { at: latest, processes: [process[event]!], flight: null };
+    const commonFields = { at: latest, processes: [process[event]!], flight: null };
     const violations = (violationsByEvent.get(event) ?? []).map((verdict): OrderStep => ({
-      ...moment,
+      ...commonFields,
       events: [event],
       ...describeVerdict(verdict),
     }));
@@ -134,10 +135,10 @@ function eventSteps(scene: Scene): OrderStep[] {
     const delivery = index.deliveryOf[event]!;
     const isDelivered = delivery !== NONE && isImmediateDelivery(scene, delivery);
     const step: OrderStep = {
-      ...moment,
+      ...commonFields,
       events: isDelivered ? [event, delivery] : [event],
       kind: index.columns.kind[event] === RECEIVE && !isDelivered ? "routine" : "normal",
-      text: eventText(scene, event, isDelivered),
+      text: describeEventStep(scene, event, isDelivered),
     };
     return [step, ...violations];
   });
@@ -149,7 +150,7 @@ function isImmediateDelivery({ index }: Scene, event: number): boolean {
   return arrival !== NONE && !index.isHeldBack(event);
 }
 
-function eventText(scene: Scene, event: number, isDelivered: boolean): string {
+function describeEventStep(scene: Scene, event: number, isDelivered: boolean): string {
   const { index } = scene;
   const { kind, at } = index.columns;
   const headline = eventHeadline(scene, event);
@@ -166,7 +167,7 @@ function eventText(scene: Scene, event: number, isDelivered: boolean): string {
 }
 
 /** The text for each way in which a copy can fail to arrive. */
-const FATES: Readonly<Partial<Record<FlightStyle, string>>> = {
+const OUTCOME_TEXTS: Readonly<Partial<Record<FlightStyle, string>>> = {
   lost: "it was lost",
   cut: "it was cut by a partition",
   overflowed: "it was lost, since the receiver's buffer was full",
@@ -175,18 +176,18 @@ const FATES: Readonly<Partial<Record<FlightStyle, string>>> = {
 };
 
 /** Returns the steps of a copy that was retransmitted, never arrived, or was ignored. */
-function flightSteps(line: FlightLine, { index, names }: Scene): OrderStep[] {
+function buildFlightSteps(line: FlightLine, { index, names }: Scene): OrderStep[] {
   const { flight, message, style, sentAt, dueAt, isIgnored } = line;
   const { from, to, isRetransmission } = flight;
   const name = index.nameOf(message);
-  const fate = FATES[style];
+  const outcomeText = OUTCOME_TEXTS[style];
   const step = (at: number, kind: Step["kind"], text: string): OrderStep[] => [
     { at, processes: [from, to], kind, text, events: [], flight: line },
   ];
-  const sent = `${names[from]} sent ${name} to ${names[to]}${isRetransmission ? " again" : ""}`;
+  const sendText = `${names[from]} sent ${name} to ${names[to]}${isRetransmission ? " again" : ""}`;
   return [
-    ...(fate === undefined ? [] : step(sentAt, "fault", `${sent}: ${fate}`)),
-    ...(fate === undefined && isRetransmission ? step(sentAt, "routine", sent) : []),
+    ...(outcomeText === undefined ? [] : step(sentAt, "fault", `${sendText}: ${outcomeText}`)),
+    ...(outcomeText === undefined && isRetransmission ? step(sentAt, "routine", sendText) : []),
     ...(isIgnored
       ? step(dueAt, "routine", `${names[to]} received ${name} again, and ignored it`)
       : []),
@@ -205,12 +206,12 @@ interface ViewStep extends Step {
  * Returns the steps for each view except the first: one for the membership when the first member
  * installs the view, and one for each installation.
  */
-function viewSteps(
-  linked: readonly LinkedView[],
+function buildViewSteps(
+  linkedViews: readonly LinkedView[],
   names: readonly string[],
   views: readonly ReportedView[],
 ): ViewStep[] {
-  return linked.slice(1).flatMap(({ view, starts }) => {
+  return linkedViews.slice(1).flatMap(({ view, starts }) => {
     const installs = starts.map((start): ViewStep => ({
       at: start.at,
       after: start.before,

@@ -38,8 +38,8 @@ export const NO_FILTER: StepFilter = { process: null, minKind: "routine" };
 
 /** A cursor over the steps that pass a filter. */
 export class StepCursor<S extends Step> {
-  readonly #all: readonly S[];
-  #filtered: readonly S[];
+  readonly #allSteps: readonly S[];
+  #filteredSteps: readonly S[];
   #index = 0;
 
   /**
@@ -48,16 +48,16 @@ export class StepCursor<S extends Step> {
    */
   constructor(
     steps: readonly S[],
-    filter: StepFilter = NO_FILTER,
+    setFilter: StepFilter = NO_FILTER,
     isTarget: (step: S) => boolean = isViolation,
   ) {
-    this.#all = steps;
-    this.#filtered = filterSteps(steps, filter);
-    this.seek(this.#filtered.findIndex(isTarget) - LEAD_IN_STEPS);
+    this.#allSteps = steps;
+    this.#filteredSteps = filterSteps(steps, setFilter);
+    this.seek(this.#filteredSteps.findIndex(isTarget) - LEAD_IN_STEPS);
   }
 
   get length(): number {
-    return this.#filtered.length;
+    return this.#filteredSteps.length;
   }
 
   /** The index of the current step. */
@@ -67,11 +67,11 @@ export class StepCursor<S extends Step> {
 
   /** The current step; null if there are no steps. */
   get current(): S | null {
-    return this.#filtered[this.#index] ?? null;
+    return this.#filteredSteps[this.#index] ?? null;
   }
 
   get hasViolation(): boolean {
-    return this.#filtered.some(isViolation);
+    return this.#filteredSteps.some(isViolation);
   }
 
   /** Moves to an index, clamped to the valid range. */
@@ -81,37 +81,37 @@ export class StepCursor<S extends Step> {
 
   /** Moves to the next violation, wrapping around. */
   goToViolation(): void {
-    const next = this.#filtered.findIndex((step, index) =>
+    const next = this.#filteredSteps.findIndex((step, index) =>
       index > this.#index && isViolation(step)
     );
-    const index = next >= 0 ? next : this.#filtered.findIndex(isViolation);
+    const index = next >= 0 ? next : this.#filteredSteps.findIndex(isViolation);
     if (index >= 0) this.#index = index;
   }
 
   /** Moves to the last step at or before a time, or else to the first step. */
   goToTime(at: number): void {
-    this.seek(this.#filtered.findLastIndex((step) => step.at <= at));
+    this.seek(this.#filteredSteps.findLastIndex((step) => step.at <= at));
   }
 
   /** Moves to the first matching step, if there is one. */
   goTo(matches: (step: S) => boolean): void {
-    const index = this.#filtered.findIndex(matches);
+    const index = this.#filteredSteps.findIndex(matches);
     if (index >= 0) this.#index = index;
   }
 
   /** Changes the filter, keeping the cursor at the same time. */
-  filter(filter: StepFilter): void {
+  filter(setFilter: StepFilter): void {
     const { current } = this;
-    this.#filtered = filterSteps(this.#all, filter);
+    this.#filteredSteps = filterSteps(this.#allSteps, setFilter);
     if (current === null) return this.seek(0);
-    const same = this.#filtered.indexOf(current);
-    if (same >= 0) this.#index = same;
+    const newIndex = this.#filteredSteps.indexOf(current);
+    if (newIndex >= 0) this.#index = newIndex;
     else this.goToTime(current.at);
   }
 
   /** Returns the steps in a range of indexes, clamped to the valid range. */
   slice(from: number, to: number): readonly S[] {
-    return this.#filtered.slice(Math.max(0, from), Math.max(0, to));
+    return this.#filteredSteps.slice(Math.max(0, from), Math.max(0, to));
   }
 }
 

@@ -19,20 +19,20 @@ export const diagramSection: Section = ({ orders, selection }: PageContext) => {
     emptyNote,
     diagram.element,
   );
-  let shown = -1;
+  let shownRunIndex = -1;
   const update = () => {
     const { order, event, reveal } = selection.current;
-    const loaded = orders[order];
-    if (loaded === undefined) return;
-    if (order !== shown) {
-      shown = order;
+    const run = orders[order];
+    if (run === undefined) return;
+    if (order !== shownRunIndex) {
+      shownRunIndex = order;
       title.textContent = names[order] ?? "";
-      emptyNote.textContent = loaded.events === null
+      emptyNote.textContent = run.events === null
         ? "There are no logs of this run, so there is no diagram."
         : "This run has no events.";
-      emptyNote.hidden = hasEvents(loaded);
-      diagram.element.hidden = !hasEvents(loaded);
-      diagram.show(loaded);
+      emptyNote.hidden = hasEvents(run);
+      diagram.element.hidden = !hasEvents(run);
+      diagram.show(run);
     }
     if (reveal) section.scrollIntoView({ block: "start" });
     diagram.select(event, reveal);

@@ -24,7 +24,7 @@ const CLICK_HINT =
 
 /** Describes the selected event or, if there is none, the violation at which the diagram opened. */
 export function describeSelection(scene: Scene, cones: CausalCones | null): string {
-  if (cones === null) return [...describeOpening(scene), CLICK_HINT].join(" ");
+  if (cones === null) return [...describeInitialViolation(scene), CLICK_HINT].join(" ");
   const violations = new Set(
     scene.violations.filter(({ event }) => event === cones.event)
       .map(({ verdict: { property, sentence } }) => ` Violates ${property}: ${sentence}.`),
@@ -37,17 +37,18 @@ export function describeSelection(scene: Scene, cones: CausalCones | null): stri
 /** Returns the diagram's label for screen readers. */
 export function diagramLabel(
   { index, report, names, extent }: Scene,
-  shown: readonly number[],
+  shownProcesses: readonly number[],
 ): string {
   const { kind } = index.columns;
-  const count = (wanted: number) => formatInteger(sumBy(kind, (each) => each === wanted ? 1 : 0));
-  const lanes = shown.map((process) => names[process]).join(", ");
-  const deliveries = `${count(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
-  return `Space-time diagram of the run with ${report.event.order}: ${shown.length} lanes (${lanes}), ` +
-    `${count(MULTICAST)} multicasts, ${deliveries}. Time runs to the right. ${KEY_HELP}`;
+  const countEvents = (wantedKind: number) =>
+    formatInteger(sumBy(kind, (eventKind) => eventKind === wantedKind ? 1 : 0));
+  const lanes = shownProcesses.map((process) => names[process]).join(", ");
+  const deliveries = `${countEvents(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
+  return `Space-time diagram of the run with ${report.event.order}: ${shownProcesses.length} lanes (${lanes}), ` +
+    `${countEvents(MULTICAST)} multicasts, ${deliveries}. Time runs to the right. ${KEY_HELP}`;
 }
 
-function describeOpening({ opening }: Scene): string[] {
+function describeInitialViolation({ opening }: Scene): string[] {
   if (opening === null) return [];
   const { verdict } = opening;
   const { property, isPromised, sentence } = verdict;
@@ -67,7 +68,7 @@ export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => voi
       ? []
       : [{ text: `The network healed at ${formatMillis(healedAt)}`, at: healedAt }]),
   ].sort((a, b) => a.at - b.at);
-  const item = ({ text, at }: { text: string; at: number }) =>
+  const createItem = ({ text, at }: { text: string; at: number }) =>
     h("li", {}, h("button", { type: "button", class: "link", onclick: () => goTo(at) }, text));
   return [h(
     "details",
@@ -77,6 +78,6 @@ export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => voi
       {},
       `Faults (${faults.length})`,
     ),
-    h("ol", {}, ...items.map(item)),
+    h("ol", {}, ...items.map(createItem)),
   )];
 }

@@ -8,7 +8,6 @@ export interface Filter {
   readonly messages: MessageFilter;
 }
 
-/** Shows everything. */
 export const NO_FILTER: Filter = { hidden: new Set(), messages: MessageFilter.ALL };
 
 /** The processes and messages to choose from. */
@@ -22,22 +21,22 @@ export interface FilterChoices {
 
 export class FilterForm {
   readonly element: HTMLElement;
-  readonly #processes = h("div", { class: "diagram-processes" });
-  readonly #messages: HTMLInputElement;
-  readonly #error = h("span", { class: "alarm", role: "alert", id: "diagram-complaint" });
+  readonly #processCheckboxes = h("div", { class: "diagram-processes" });
+  readonly #messagesInput: HTMLInputElement;
+  readonly #error = h("span", { class: "alarm", role: "alert", id: "diagram-filter-error" });
   readonly #onChange: (filter: Filter) => void;
   #choices: FilterChoices = { labels: [], names: [], hasMessages: () => true };
   #filter = NO_FILTER;
 
   constructor(onChange: (filter: Filter) => void) {
     this.#onChange = onChange;
-    this.#messages = h("input", {
+    this.#messagesInput = h("input", {
       type: "text",
       placeholder: "all",
       size: 16,
       spellcheck: "false",
       autocomplete: "off",
-      "aria-describedby": "diagram-filter-help diagram-complaint",
+      "aria-describedby": "diagram-filter-help diagram-filter-error",
       oninput: () => this.#readMessages(),
     });
     this.element = h(
@@ -47,16 +46,23 @@ export class FilterForm {
       h(
         "div",
         { class: "diagram-filter-parts" },
-        h("fieldset", {}, h("legend", {}, "Processes"), this.#processes, this.#buttons()),
+        h(
+          "fieldset",
+          {},
+          h("legend", {}, "Processes"),
+          this.#processCheckboxes,
+          this.#createButtons(),
+        ),
         h(
           "p",
           {},
-          h("label", {}, "Messages ", this.#messages),
+          h("label", {}, "Messages ", this.#messagesInput),
           " ",
           h(
             "span",
             { id: "diagram-filter-help", class: "muted" },
-            "2:17 is message 17 of process 2, 2:10-20 a range, 2 all of them; separate several with commas",
+            "2:17 is message 17 of process 2, 2:10-20 a range, 2 all its messages; separate " +
+              "several with commas",
           ),
           " ",
           this.#error,
@@ -66,18 +72,18 @@ export class FilterForm {
   }
 
   /** Sets up the form for a run, optionally keeping a filter. */
-  setChoices(run: FilterChoices, filter = NO_FILTER): void {
-    this.#choices = run;
+  setChoices(choices: FilterChoices, filter = NO_FILTER): void {
+    this.#choices = choices;
     this.set(filter);
   }
 
   /** Changes the filter without notifying the listener. */
   set(filter: Filter): void {
     this.#filter = filter;
-    this.#messages.value = filter.messages.text;
+    this.#messagesInput.value = filter.messages.text;
     this.#showError(null);
-    this.#processes.replaceChildren(
-      ...this.#choices.labels.map((label, p) => this.#checkbox(label, p)),
+    this.#processCheckboxes.replaceChildren(
+      ...this.#choices.labels.map((label, p) => this.#createCheckbox(label, p)),
     );
   }
 
@@ -85,35 +91,39 @@ export class FilterForm {
     return this.#filter;
   }
 
-  #checkbox(label: string, process: number): HTMLElement {
-    const box = h("input", {
+  #createCheckbox(label: string, process: number): HTMLElement {
+    const checkbox = h("input", {
       type: "checkbox",
       checked: !this.#filter.hidden.has(process),
       onchange: () => {
         const hidden = new Set(this.#filter.hidden);
-        if (box.checked) hidden.delete(process);
+        if (checkbox.checked) hidden.delete(process);
         else hidden.add(process);
-        this.#hide(hidden);
+        this.#setHidden(hidden);
       },
     });
-    return h("label", {}, box, ` ${label}`);
+    return h("label", {}, checkbox, ` ${label}`);
   }
 
-  #buttons(): HTMLElement {
-    const all = () => this.#choices.labels.map((_, process) => process);
+  #createButtons(): HTMLElement {
+    const allProcesses = () => this.#choices.labels.map((_, process) => process);
     return h(
       "span",
       {},
-      h("button", { type: "button", onclick: () => this.#hide(new Set()) }, "All"),
+      h("button", { type: "button", onclick: () => this.#setHidden(new Set()) }, "All"),
       " ",
-      h("button", { type: "button", onclick: () => this.#hide(new Set(all())) }, "None"),
+      h(
+        "button",
+        { type: "button", onclick: () => this.#setHidden(new Set(allProcesses())) },
+        "None",
+      ),
     );
   }
 
-  #hide(hidden: ReadonlySet<number>): void {
+  #setHidden(hidden: ReadonlySet<number>): void {
     this.#filter = { ...this.#filter, hidden };
-    this.#processes.querySelectorAll("input").forEach((box, process) => {
-      box.checked = !hidden.has(process);
+    this.#processCheckboxes.querySelectorAll("input").forEach((checkbox, process) => {
+      checkbox.checked = !hidden.has(process);
     });
     this.#onChange(this.#filter);
   }
@@ -121,7 +131,7 @@ export class FilterForm {
   #readMessages(): void {
     try {
       const { names, hasMessages } = this.#choices;
-      const messages = MessageFilter.parse(this.#messages.value, names, hasMessages);
+      const messages = MessageFilter.parse(this.#messagesInput.value, names, hasMessages);
       this.#filter = { ...this.#filter, messages };
       this.#showError(null);
       this.#onChange(this.#filter);
@@ -133,6 +143,6 @@ export class FilterForm {
 
   #showError(reason: string | null): void {
     this.#error.textContent = reason === null ? "" : `${reason}.`;
-    this.#messages.setAttribute("aria-invalid", String(reason !== null));
+    this.#messagesInput.setAttribute("aria-invalid", String(reason !== null));
   }
 }

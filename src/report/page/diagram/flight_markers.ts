@@ -22,7 +22,7 @@ export const MARKERS: Readonly<Record<Exclude<FlightStyle, "message" | "duplicat
   {
     retransmission: drawRetransmission,
     lost: drawCross,
-    cut: drawWall,
+    cut: drawBarrier,
     overflowed: (context, x, y) => {
       drawCross(context, x, y);
       context.rect(x - 6, y - 6, 12, 12);
@@ -43,8 +43,8 @@ export function drawCross(context: CanvasRenderingContext2D, x: number, y: numbe
   context.lineTo(x - 4, y + 4);
 }
 
-/** A stroke across the line, for messages cut by a partition. */
-function drawWall(
+/** A stroke across the line, for messages dropped by a partition. */
+function drawBarrier(
   context: CanvasRenderingContext2D,
   x: number,
   y: number,

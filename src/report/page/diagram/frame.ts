@@ -30,7 +30,7 @@ export interface Frame {
   readonly isShown: Uint8Array;
   /** The views of the group; null if its membership never changed. */
   readonly group: GroupLayout | null;
-  /** By process: the messages it held back, after filtering. */
+  /** By process: its held-back messages that pass the filter. */
   readonly held: readonly HoldBackLane[];
   /** The layout of the bars of held-back messages. */
   readonly bars: BarLayout;
@@ -67,8 +67,8 @@ export function isEventShown(
 }
 
 /** Whether an event is dimmed because it is unrelated to the selected one. */
-export function isDimmed({ cones, related }: Frame, event: number): boolean {
-  return cones !== null && cones.relations[event] === CONCURRENT && !related.has(event);
+export function isDimmed({ cones, related: relatedEvents }: Frame, event: number): boolean {
+  return cones !== null && cones.relations[event] === CONCURRENT && !relatedEvents.has(event);
 }
 
 /** The opacity of dimmed items. */

@@ -17,20 +17,19 @@ export interface GestureListener {
 }
 
 /** A pointer that moves less than this, in pixels, is a tap. */
-const TAP_PX = 5;
-/** If the page was scrolled within this time, in milliseconds, the wheel continues to scroll it. */
-const SCROLLING_MS = 300;
+const TAP_TOLERANCE_PX = 5;
+/** If the page was scrolled this recently, the wheel keeps scrolling it instead of zooming. */
+const SCROLL_GRACE_MS = 300;
 /**
  * The base-2 logarithm of the zoom factor per wheel pixel. It is higher with Ctrl, which touchpads
  * also send for pinches.
  */
-const WHEEL_POWER = 0.002;
-const PINCH_POWER = 0.012;
-/** The height of a wheel line in pixels. */
-const LINE_PX = 18;
+const WHEEL_ZOOM_RATE = 0.002;
+const PINCH_ZOOM_RATE = 0.012;
+const WHEEL_LINE_PX = 18;
 
 export function listenToGestures(element: HTMLElement, listener: GestureListener): void {
-  const pointers = new Pointers(element, listener);
+  const pointers = new PointerTracker(element, listener);
   element.addEventListener("pointerdown", (event) => pointers.down(event));
   element.addEventListener("pointermove", (event) => pointers.move(event));
   element.addEventListener("pointerup", (event) => pointers.up(event, true));
@@ -45,11 +44,11 @@ interface Point {
 }
 
 /** Tracks the pointers that are pressed. */
-class Pointers {
+class PointerTracker {
   readonly #element: HTMLElement;
   readonly #listener: GestureListener;
-  readonly #down = new Map<number, Point>();
-  #travelled = 0;
+  readonly #pressedPointers = new Map<number, Point>();
+  #distancePx = 0;
 
   constructor(element: HTMLElement, listener: GestureListener) {
     this.#element = element;
@@ -58,40 +57,45 @@ class Pointers {
 
   down(event: PointerEvent): void {
     if (event.button !== 0) return;
-    if (this.#down.size === 0) this.#travelled = 0;
-    this.#down.set(event.pointerId, localPoint(this.#element, event));
+    if (this.#pressedPointers.size === 0) this.#distancePx = 0;
+    this.#pressedPointers.set(event.pointerId, localPoint(this.#element, event));
   }
 
   move(event: PointerEvent): void {
     const to = localPoint(this.#element, event);
-    if (event.buttons === 0) this.#down.delete(event.pointerId); // Released outside the element.
-    const from = this.#down.get(event.pointerId);
+    if (event.buttons === 0) this.#pressedPointers.delete(event.pointerId); // Released outside the element.
+    const from = this.#pressedPointers.get(event.pointerId);
     if (from === undefined) {
       if (event.pointerType === "mouse") this.#listener.hover(to);
       return;
     }
-    this.#travelled += Math.abs(to.x - from.x) + Math.abs(to.y - from.y);
-    if (this.#down.size === 2) this.#pinch(event.pointerId, from, to);
-    else if (this.#travelled > TAP_PX) {
+    this.#distancePx += Math.abs(to.x - from.x) + Math.abs(to.y - from.y);
+    if (this.#pressedPointers.size === 2) this.#pinch(event.pointerId, from, to);
+    else if (this.#distancePx > TAP_TOLERANCE_PX) {
       this.#element.setPointerCapture(event.pointerId);
       this.#listener.hover(null);
       this.#listener.pan(to.x - from.x);
     } else return; // Keep the old position, so that this movement is applied if it becomes a drag.
-    this.#down.set(event.pointerId, to);
+    this.#pressedPointers.set(event.pointerId, to);
   }
 
-  up(event: PointerEvent, isDone: boolean): void {
-    if (!this.#down.delete(event.pointerId) || !isDone || this.#travelled > TAP_PX) return;
+  up(event: PointerEvent, isReleased: boolean): void {
+    if (
+      !this.#pressedPointers.delete(event.pointerId) || !isReleased ||
+      this.#distancePx > TAP_TOLERANCE_PX
+    ) return;
     const { x, y } = localPoint(this.#element, event);
     this.#listener.tap(x, y);
   }
 
   #pinch(id: number, from: Point, to: Point): void {
-    const [other] = [...this.#down].filter(([each]) => each !== id).map(([, point]) => point);
-    const before = Math.max(10, Math.hypot(from.x - other!.x, from.y - other!.y));
-    const after = Math.max(10, Math.hypot(to.x - other!.x, to.y - other!.y));
+    const [otherPoint] = [...this.#pressedPointers].filter(([pointerId]) => pointerId !== id).map((
+      [, point],
+    ) => point);
+    const oldDistance = Math.max(10, Math.hypot(from.x - otherPoint!.x, from.y - otherPoint!.y));
+    const newDistance = Math.max(10, Math.hypot(to.x - otherPoint!.x, to.y - otherPoint!.y));
     this.#listener.pan((to.x - from.x) / 2);
-    this.#listener.zoom(before / after, (to.x + other!.x) / 2);
+    this.#listener.zoom(oldDistance / newDistance, (to.x + otherPoint!.x) / 2);
   }
 }
 
@@ -100,14 +104,14 @@ function listenToWheel(element: HTMLElement, listener: GestureListener): void {
   addEventListener("scroll", ({ timeStamp }) => scrolledAt = timeStamp, { passive: true });
   element.addEventListener("wheel", (event) => {
     const { deltaMode, shiftKey, ctrlKey, timeStamp } = event;
-    const unit = deltaMode === WheelEvent.DOM_DELTA_LINE ? LINE_PX : 1;
+    const unit = deltaMode === WheelEvent.DOM_DELTA_LINE ? WHEEL_LINE_PX : 1;
     const dx = event.deltaX * unit;
     const dy = event.deltaY * unit;
     if (shiftKey || Math.abs(dx) > Math.abs(dy)) listener.pan(-(dx === 0 ? dy : dx));
-    else if (!ctrlKey && timeStamp - scrolledAt < SCROLLING_MS) return;
+    else if (!ctrlKey && timeStamp - scrolledAt < SCROLL_GRACE_MS) return;
     else {
-      const power = dy * (ctrlKey ? PINCH_POWER : WHEEL_POWER);
-      const isZoomed = listener.zoom(2 ** power, localPoint(element, event).x);
+      const exponent = dy * (ctrlKey ? PINCH_ZOOM_RATE : WHEEL_ZOOM_RATE);
+      const isZoomed = listener.zoom(2 ** exponent, localPoint(element, event).x);
       if (!isZoomed && !ctrlKey) return; // At the zoom limit, let the page scroll.
     }
     event.preventDefault();

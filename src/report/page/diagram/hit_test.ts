@@ -7,9 +7,8 @@ import type { MessageLine } from "./message_lines.ts";
 import { describeGroupAt } from "./paint_group.ts";
 import { barGeometry } from "./paint_hold_backs.ts";
 
-/** The distances, in pixels, within which a mark and a line are hit. */
-const MARK_PX = 12;
-const LINE_PX = 5;
+const MARK_HIT_RADIUS_PX = 12;
+const LINE_HIT_RADIUS_PX = 5;
 /** Marks at most this much farther away than the nearest one count as overlapping it. */
 const OVERLAP_PX = 2;
 
@@ -34,8 +33,8 @@ export function eventsAt(
 function marksAt(frame: Frame, px: number, py: number): number[] {
   const { scene: { index }, axis: { positions }, layout: { yOf }, viewport } = frame;
   const x = xScale(frame);
-  const near: { readonly event: number; readonly distance: number }[] = [];
-  let minDistance = MARK_PX;
+  const candidates: { readonly event: number; readonly distance: number }[] = [];
+  let minDistance = MARK_HIT_RADIUS_PX;
   for (let event = 0; event < index.length; event++) {
     if (positions[event]! < viewport.start || positions[event]! > viewport.end) continue;
     const distance = Math.hypot(
@@ -44,11 +43,13 @@ function marksAt(frame: Frame, px: number, py: number): number[] {
     );
     if (distance >= minDistance + OVERLAP_PX || !isEventShown(frame, event)) continue;
     minDistance = Math.min(minDistance, distance);
-    near.push({ event, distance });
+    candidates.push({ event, distance });
   }
   return stackingOrder(
     frame.scene,
-    near.filter(({ distance }) => distance < MARK_PX && distance <= minDistance + OVERLAP_PX)
+    candidates.filter(({ distance }) =>
+      distance < MARK_HIT_RADIUS_PX && distance <= minDistance + OVERLAP_PX
+    )
       .sort((a, b) => a.distance - b.distance).map(({ event }) => event),
   );
 }
@@ -57,8 +58,8 @@ function barAt(frame: Frame, px: number, py: number): number {
   const { layout, held } = frame;
   const { stride } = frame.bars;
   for (const process of layout.shown) {
-    const below = py - layout.yOf[process]!;
-    if (below < 0 || below > layout.barSpace) continue;
+    const offsetY = py - layout.yOf[process]!;
+    if (offsetY < 0 || offsetY > layout.barSpace) continue;
     for (const holdBack of held[process]!.holdBacks) {
       if (holdBack.row % stride !== 0) continue;
       const { left, right, top, thickness } = barGeometry(frame, process, holdBack);
@@ -70,17 +71,20 @@ function barAt(frame: Frame, px: number, py: number): number {
 }
 
 function lineAt(lines: readonly MessageLine[], px: number, py: number): number {
-  let best = NONE;
-  let minDistance = LINE_PX;
+  let nearestEvent = NONE;
+  let minDistance = LINE_HIT_RADIUS_PX;
   for (const { x1, y1, x2, y2, to } of lines) {
-    if (to === NONE || py < Math.min(y1, y2) - LINE_PX || py > Math.max(y1, y2) + LINE_PX) continue;
+    if (
+      to === NONE || py < Math.min(y1, y2) - LINE_HIT_RADIUS_PX ||
+      py > Math.max(y1, y2) + LINE_HIT_RADIUS_PX
+    ) continue;
     const length = Math.hypot(x2 - x1, y2 - y1);
-    const along = ((px - x1) * (x2 - x1) + (py - y1) * (y2 - y1)) / length;
-    if (along < 0 || along > length) continue;
+    const projection = ((px - x1) * (x2 - x1) + (py - y1) * (y2 - y1)) / length;
+    if (projection < 0 || projection > length) continue;
     const distance = Math.abs((px - x1) * (y2 - y1) - (py - y1) * (x2 - x1)) / length;
     if (distance >= minDistance) continue;
     minDistance = distance;
-    best = to;
+    nearestEvent = to;
   }
-  return best;
+  return nearestEvent;
 }

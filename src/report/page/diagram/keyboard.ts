@@ -1,4 +1,7 @@
-/** The keyboard commands of the diagram. */
+/**
+ * The keyboard commands of the diagram. "step" moves the selection along its lane, "cross" to the
+ * same message in another lane, and "pick" selects the event in the middle.
+ */
 
 export type KeyCommand =
   | { readonly action: "pan"; readonly fraction: number }

@@ -9,136 +9,151 @@ import type { Scene } from "../../model/scene.ts";
 import { h, svgElement } from "../elements.ts";
 
 /** A symbol, as SVG paths in a 34 by 16 box, and its meaning. */
-interface Entry {
+interface LegendEntry {
   readonly shapes: readonly (readonly [path: string, style: string])[];
   readonly text: string;
 }
 
-const FILLED = "fill:var(--s0);stroke:none";
-const LINE = "fill:none;stroke:var(--s0);stroke-width:1.5";
-const BAD = "fill:none;stroke:var(--bad);stroke-width:2";
-const INK = "fill:none;stroke:var(--fg);stroke-width:1.5";
-const WARN = "fill:none;stroke:var(--warn);stroke-width:1.5";
+const SOLID_FILL = "fill:var(--s0);stroke:none";
+const LINE_STROKE = "fill:none;stroke:var(--s0);stroke-width:1.5";
+const ERROR_STROKE = "fill:none;stroke:var(--bad);stroke-width:2";
+const TEXT_STROKE = "fill:none;stroke:var(--fg);stroke-width:1.5";
+const WARNING_STROKE = "fill:none;stroke:var(--warn);stroke-width:1.5";
 
-const MULTICAST: Entry = { shapes: [[circle(17, 8, 5), FILLED]], text: "multicast" };
-const MESSAGE: Entry = {
-  shapes: [["M4 2 L30 14", LINE]],
+const MULTICAST: LegendEntry = { shapes: [[circle(17, 8, 5), SOLID_FILL]], text: "multicast" };
+const MESSAGE: LegendEntry = {
+  shapes: [["M4 2 L30 14", LINE_STROKE]],
   text: "message, in its sender's colour",
 };
-const RECEIPT: Entry = { shapes: [[circle(17, 8, 4), LINE]], text: "received" };
-const DELIVERY: Entry = { shapes: [["M17 2 L23 8 L17 14 L11 8Z", FILLED]], text: "delivered" };
-const IMMEDIATE: Entry = {
+const RECEIPT: LegendEntry = { shapes: [[circle(17, 8, 4), LINE_STROKE]], text: "received" };
+const DELIVERY: LegendEntry = {
+  shapes: [["M17 2 L23 8 L17 14 L11 8Z", SOLID_FILL]],
+  text: "delivered",
+};
+const IMMEDIATE: LegendEntry = {
   shapes: [
-    [circle(9, 8, 5), FILLED],
+    [circle(9, 8, 5), SOLID_FILL],
     ["M9 5.2 L11.8 8 L9 10.8 L6.2 8Z", "fill:var(--bg)"],
-    [circle(25, 8, 5), LINE],
-    ["M25 4.6 L28.4 8 L25 11.4 L21.6 8Z", FILLED],
+    [circle(25, 8, 5), LINE_STROKE],
+    ["M25 4.6 L28.4 8 L25 11.4 L21.6 8Z", SOLID_FILL],
   ],
   text: "delivered immediately",
 };
-const HELD: Entry = {
-  shapes: [["M3 6 H31 V10 H3Z", FILLED]],
+const HELD_BACK: LegendEntry = {
+  shapes: [["M3 6 H31 V10 H3Z", SOLID_FILL]],
   text: "held back until delivery",
 };
 const DASHED_BAR = "M3 6 H11 V10 H3Z M14 6 H22 V10 H14Z M25 6 H33 V10 H25Z";
-const IGNORED: Entry = {
-  shapes: [["M3 2 L24 9", LINE], ["M22 6.5 h5 v5 h-5Z", `${LINE};fill:var(--bg)`]],
-  text: "arrived, but not accepted: out of turn, or already received",
+const IGNORED: LegendEntry = {
+  shapes: [["M3 2 L24 9", LINE_STROKE], ["M22 6.5 h5 v5 h-5Z", `${LINE_STROKE};fill:var(--bg)`]],
+  text: "arrived, but not accepted: out of order, or already received",
 };
-const VIOLATION: Entry = {
-  shapes: [[circle(17, 8, 6.5), BAD], ["M5 4 L11 12 M11 4 L5 12", BAD]],
+const VIOLATION: LegendEntry = {
+  shapes: [[circle(17, 8, 6.5), ERROR_STROKE], ["M5 4 L11 12 M11 4 L5 12", ERROR_STROKE]],
   text: "violates a property",
 };
-const PAST: Entry = {
+const PAST: LegendEntry = {
   shapes: [["M2 8 H32", "stroke:var(--past);stroke-width:11;opacity:.45"]],
   text: "causal past of the selected event",
 };
-const PAST_BY_MESSAGES: Entry = { ...PAST, text: `${PAST.text}, according to messages alone` };
-const FUTURE: Entry = {
+const PAST_BY_MESSAGES: LegendEntry = {
+  ...PAST,
+  text: `${PAST.text}, according to messages alone`,
+};
+const FUTURE: LegendEntry = {
   shapes: [["M2 8 H32", "stroke:var(--future);stroke-width:11;stroke-dasharray:8 4;opacity:.45"]],
   text: "its causal future",
 };
 const CROSS = "M20 6 L28 14 M28 6 L20 14";
 const STUB = "M3 2 L24 10";
 
-const FLIGHTS: Readonly<Record<FlightStyle, Entry | null>> = {
+const FLIGHT_ENTRIES: Readonly<Record<FlightStyle, LegendEntry | null>> = {
   message: null,
   retransmission: {
     shapes: [
-      ["M3 2 L31 14", `${LINE};stroke-width:2;stroke-dasharray:9 3 2 3`],
-      ["M14 11 a4 4 0 1 1 -4 -4 M7 4 L10.5 7 L7 10", LINE],
+      ["M3 2 L31 14", `${LINE_STROKE};stroke-width:2;stroke-dasharray:9 3 2 3`],
+      ["M14 11 a4 4 0 1 1 -4 -4 M7 4 L10.5 7 L7 10", LINE_STROKE],
     ],
     text: "retransmitted",
   },
   duplicate: {
-    shapes: [["M3 2 L31 14", `${LINE};stroke-dasharray:4 4`]],
+    shapes: [["M3 2 L31 14", `${LINE_STROKE};stroke-dasharray:4 4`]],
     text: "duplicated by the network",
   },
-  lost: { shapes: [[STUB, LINE], [CROSS, BAD]], text: "lost" },
-  cut: { shapes: [[STUB, LINE], ["M22 15 L27 4", BAD]], text: "cut by a partition" },
+  lost: { shapes: [[STUB, LINE_STROKE], [CROSS, ERROR_STROKE]], text: "lost" },
+  cut: {
+    shapes: [[STUB, LINE_STROKE], ["M22 15 L27 4", ERROR_STROKE]],
+    text: "cut by a partition",
+  },
   overflowed: {
-    shapes: [["M3 2 L24 8", LINE], [`${CROSS} M18 4 H30 V16 H18Z`, BAD]],
+    shapes: [["M3 2 L24 8", LINE_STROKE], [`${CROSS} M18 4 H30 V16 H18Z`, ERROR_STROKE]],
     text: "lost: the receiver's buffer was full",
   },
   unheard: {
-    shapes: [["M3 2 L24 8", LINE], [`${CROSS} ${circle(24, 10, 6)}`, BAD]],
+    shapes: [["M3 2 L24 8", LINE_STROKE], [`${CROSS} ${circle(24, 10, 6)}`, ERROR_STROKE]],
     text: "arrived at a crashed process",
   },
   underway: {
-    shapes: [["M3 2 L31 14", `${LINE};stroke-dasharray:2 3`]],
+    shapes: [["M3 2 L31 14", `${LINE_STROKE};stroke-dasharray:2 3`]],
     text: "still in transit at the end",
   },
 };
 
 /** Entries for membership changes. */
-const CRASHED: Entry = { shapes: [["M13 4 L21 12 M21 4 L13 12", BAD]], text: "crashed" };
-const STALL: Entry = {
-  shapes: [["M11 1 H23 V15 H11Z M11 8 L18 1 M11 15 L23 3 M16 15 L23 8", `${INK};stroke-width:1`]],
+const CRASHED: LegendEntry = {
+  shapes: [["M13 4 L21 12 M21 4 L13 12", ERROR_STROKE]],
+  text: "crashed",
+};
+const STALL: LegendEntry = {
+  shapes: [[
+    "M11 1 H23 V15 H11Z M11 8 L18 1 M11 15 L23 3 M16 15 L23 8",
+    `${TEXT_STROKE};stroke-width:1`,
+  ]],
   text: "stalled for a view change",
 };
-const STATE_TRANSFER: Entry = {
-  shapes: [["M12 1 H22 V15 H12Z M14.5 5 H19.5 M14.5 8 H19.5 M14.5 11 H19.5", INK]],
+const STATE_TRANSFER: LegendEntry = {
+  shapes: [["M12 1 H22 V15 H12Z M14.5 5 H19.5 M14.5 8 H19.5 M14.5 11 H19.5", TEXT_STROKE]],
   text: "received the missed deliveries by state transfer",
 };
-const EXCLUDED: Entry = {
-  shapes: [["M2 8 H32", `${INK};stroke-dasharray:2 5;opacity:.6`]],
+const EXCLUDED: LegendEntry = {
+  shapes: [["M2 8 H32", `${TEXT_STROKE};stroke-dasharray:2 5;opacity:.6`]],
   text: "excluded from the group",
 };
 
-const IN_TRANSIT: Entry = {
-  shapes: [["M5 2 L27 13", `${LINE};stroke-dasharray:2 3`]],
+const IN_TRANSIT: LegendEntry = {
+  shapes: [["M5 2 L27 13", `${LINE_STROKE};stroke-dasharray:2 3`]],
   text: "in transit, not received yet",
 };
 
-const FAULTS: Readonly<Record<string, Entry>> = {
-  pause: { shapes: [["M6 2 V14 M28 2 V14", WARN], shade("--warn")], text: "paused" },
-  slow: { shapes: [["M6 2 V14 M28 2 V14", WARN], shade("--warn")], text: "slow" },
-  crash: { shapes: [["M3 4 L11 12 M11 4 L3 12", BAD], shade("--bad")], text: "crashed" },
-  partition: { shapes: [["M3 5 V12 H31", BAD], shade("--bad")], text: "partition" },
+const FAULT_ENTRIES: Readonly<Record<string, LegendEntry>> = {
+  pause: { shapes: [["M6 2 V14 M28 2 V14", WARNING_STROKE], shade("--warn")], text: "paused" },
+  slow: { shapes: [["M6 2 V14 M28 2 V14", WARNING_STROKE], shade("--warn")], text: "slow" },
+  crash: { shapes: [["M3 4 L11 12 M11 4 L3 12", ERROR_STROKE], shade("--bad")], text: "crashed" },
+  partition: { shapes: [["M3 5 V12 H31", ERROR_STROKE], shade("--bad")], text: "partition" },
   clog: {
-    shapes: [["M3 5 V12 H31", `${WARN};stroke-dasharray:3 2`]],
+    shapes: [["M3 5 V12 H31", `${WARNING_STROKE};stroke-dasharray:3 2`]],
     text: "blocked links: messages are delayed",
   },
 };
-const HEALED: Entry = {
+const HEALED: LegendEntry = {
   shapes: [["M17 0 V16", "stroke:var(--good);stroke-width:2;stroke-dasharray:5 3"]],
   text: "network healed",
 };
 
-export function diagramLegend(scene: Scene, held: readonly HoldBackLane[]): HTMLElement {
+export function diagramLegend(scene: Scene, holdBackLanes: readonly HoldBackLane[]): HTMLElement {
   return h(
     "ul",
     { class: "diagram-legend", "aria-label": "Legend" },
-    ...entries(scene, held).map(
-      ({ shapes, text }) => h("li", {}, icon(shapes), text),
+    ...listEntries(scene, holdBackLanes).map(
+      ({ shapes, text }) => h("li", {}, createIcon(shapes), text),
     ),
   );
 }
 
-function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
+function listEntries(scene: Scene, holdBackLanes: readonly HoldBackLane[]): LegendEntry[] {
   const { flights, faults, healedAt, violations, unlogged, extent, index, group } = scene;
   const { columns, causeOf } = index;
-  const bars = held.flatMap(({ holdBacks }) => holdBacks);
+  const bars = holdBackLanes.flatMap(({ holdBacks }) => holdBacks);
   const styles = new Set(flights.map(({ style }) => style));
   const kinds = new Set(faults.map(({ fault }) => fault.kind));
   return [
@@ -148,14 +163,14 @@ function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
     ...(hasImmediateDelivery(scene) ? [IMMEDIATE] : []),
     ...(causeOf.some((cause) => cause !== NONE) || flights.length > 0 ? [MESSAGE] : []),
     ...(extent === "growing" ? [IN_TRANSIT] : []),
-    ...(bars.some(({ to }) => to !== NONE) ? [HELD] : []),
-    ...(bars.some(({ to }) => to === NONE) ? [undelivered(scene)] : []),
+    ...(bars.some(({ to }) => to !== NONE) ? [HELD_BACK] : []),
+    ...(bars.some(({ to }) => to === NONE) ? [undeliveredEntry(scene)] : []),
     ...(violations.length > 0 ? [VIOLATION] : []),
-    ...Object.entries(FLIGHTS).flatMap(([style, entry]) =>
+    ...Object.entries(FLIGHT_ENTRIES).flatMap(([style, entry]) =>
       entry !== null && styles.has(style as FlightStyle) ? [entry] : []
     ),
     ...(flights.some(({ isIgnored }) => isIgnored) ? [IGNORED] : []),
-    ...Object.entries(FAULTS).flatMap(([kind, entry]) =>
+    ...Object.entries(FAULT_ENTRIES).flatMap(([kind, entry]) =>
       [...kinds].includes(kind as never) && (kind !== "crash" || group === null) ? [entry] : []
     ),
     ...(healedAt === null ? [] : [HEALED]),
@@ -169,23 +184,23 @@ function viewChangeEntries(
   { report }: Scene,
   group: GroupHistory,
   hasCrash: boolean,
-): Entry[] {
-  const starts = group.views.slice(1).flatMap((view) => view.starts);
+): LegendEntry[] {
+  const installations = group.views.slice(1).flatMap((view) => view.starts);
   return [
     ...(hasCrash || report.processes.some((_, process) => group.exitReason(process) === "crashed")
       ? [CRASHED]
       : []),
     STALL,
-    ...(starts.some(({ restored }) => restored > 0) ? [STATE_TRANSFER] : []),
+    ...(installations.some(({ restored }) => restored > 0) ? [STATE_TRANSFER] : []),
     ...(report.processes.some((_, process) => group.wasExcluded(process)) ? [EXCLUDED] : []),
   ];
 }
 
-function undelivered({ extent, group }: Scene): Entry {
+function undeliveredEntry({ extent, group }: Scene): LegendEntry {
   // With views, a view change may have ended the wait earlier.
-  const until = group === null ? " by the end" : "";
-  const text = `not delivered${EXTENT_SUFFIX[extent] || until}`;
-  return { shapes: [[DASHED_BAR, FILLED]], text: `held back, ${text}` };
+  const endSuffix = group === null ? " by the end" : "";
+  const text = `not delivered${EXTENT_SUFFIX[extent] || endSuffix}`;
+  return { shapes: [[DASHED_BAR, SOLID_FILL]], text: `held back, ${text}` };
 }
 
 /** Whether any message was delivered immediately after its arrival. */
@@ -193,7 +208,7 @@ function hasImmediateDelivery({ index }: Scene): boolean {
   return index.arrivalOf.some((arrival, e) => arrival !== NONE && !index.isHeldBack(e));
 }
 
-function icon(shapes: Entry["shapes"]): SVGElement {
+function createIcon(shapes: LegendEntry["shapes"]): SVGElement {
   const svg = svgElement("svg", {
     viewBox: "0 0 34 16",
     width: 34,

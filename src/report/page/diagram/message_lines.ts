@@ -16,14 +16,14 @@ import { type Frame, MARGIN_PX, xScale } from "./frame.ts";
  * The maximum total length of all lines in pixels, while the window moves and at rest. Beyond that,
  * only a sample of the messages gets lines.
  */
-const MOVING_PX_MAX = 180_000;
-const RESTING_PX_MAX = 450_000;
+const MAX_MOVING_LENGTH_PX = 180_000;
+const MAX_RESTING_LENGTH_PX = 450_000;
 /** A dashed line takes this many times as long to paint as a solid one. */
 const DASHED_COST = 4;
 /** The length of a stub, as a fraction of the full line. */
 const STUB_FRACTION = 0.42;
-/** If the arrival time is unknown, the line has the slope of one this wide, in pixels. */
-const UNKNOWN_PX = 90;
+/** A message in transit has no arrival time yet, so its stub is sloped like a line this wide. */
+const IN_TRANSIT_WIDTH_PX = 90;
 
 /** A line in pixels. */
 export interface MessageLine {
@@ -55,7 +55,9 @@ export function visibleLines(frame: Frame): PaintedLines {
     ...inTransitLines(frame),
   ];
   const costPx = sumBy(lines, paintCost);
-  const stride = Math.ceil(costPx / (frame.isMoving ? MOVING_PX_MAX : RESTING_PX_MAX));
+  const stride = Math.ceil(
+    costPx / (frame.isMoving ? MAX_MOVING_LENGTH_PX : MAX_RESTING_LENGTH_PX),
+  );
   if (stride <= 1) return { lines, stride: 1 };
   const isKept = (line: MessageLine) =>
     line.message % stride === 0 || frame.related.has(line.to) || isHighlighted(frame, line);
@@ -93,7 +95,7 @@ function untracedLines(frame: Frame): MessageLine[] {
     const x1 = x(positions[from]!);
     const x2 = x(positions[to]!);
     const message = index.messageOf[to]!;
-    if (!isInside(frame, x1, x2) || isShown[message] === 0) continue;
+    if (!isInWindow(frame, x1, x2) || isShown[message] === 0) continue;
     const process = index.columns.process[to]!;
     const y1 = yOf[index.columns.process[from]!]!;
     const y2 = yOf[process]!;
@@ -111,13 +113,13 @@ function flightsInWindow(frame: Frame): MessageLine[] {
   const lines: MessageLine[] = [];
   for (const flight of flights) {
     const x1 = x(lineStart(flight, axis));
-    const due = x(lineEnd(flight, axis));
-    if (!isInside(frame, x1, due)) continue;
+    const dueX = x(lineEnd(flight, axis));
+    if (!isInWindow(frame, x1, dueX)) continue;
     if (flight.message >= 0 ? isShown[flight.message] === 0 : !isAllShown) continue;
     const y1 = yOf[flight.flight.from]!;
     const y2 = yOf[flight.flight.to]!;
     if (Number.isNaN(y1 + y2)) continue;
-    lines.push(flightLine(flight, x1, y1, Math.max(x1, due), y2));
+    lines.push(flightLine(flight, x1, y1, Math.max(x1, dueX), y2));
   }
   return lines;
 }
@@ -137,9 +139,9 @@ function inTransitLines(frame: Frame): MessageLine[] {
     const x1 = x(positions[from]!);
     const y1 = yOf[index.columns.process[from]!]!;
     const dy = yOf[to]! - y1;
-    if (!isInside(frame, x1, x1) || isShown[message] === 0 || Number.isNaN(dy)) continue;
+    if (!isInWindow(frame, x1, x1) || isShown[message] === 0 || Number.isNaN(dy)) continue;
     const fraction = STUB_FRACTION * gap / Math.abs(dy);
-    const end = { x2: x1 + UNKNOWN_PX * fraction, y2: y1 + dy * fraction };
+    const end = { x2: x1 + IN_TRANSIT_WIDTH_PX * fraction, y2: y1 + dy * fraction };
     const sender = index.senderOf(message);
     lines.push({ x1, y1, ...end, message, sender, to: NONE, style: "underway", isIgnored: false });
   }
@@ -168,6 +170,6 @@ export function flightLine(
   };
 }
 
-function isInside({ width }: Frame, x1: number, x2: number): boolean {
+function isInWindow({ width }: Frame, x1: number, x2: number): boolean {
   return Math.max(x1, x2) >= -MARGIN_PX && Math.min(x1, x2) <= width + MARGIN_PX;
 }

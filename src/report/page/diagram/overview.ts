@@ -11,17 +11,17 @@ const HEIGHT_PX = 40;
 /** The window is resized if grabbed within this distance from an edge. */
 const EDGE_PX = 7;
 /** The minimum width of the window on the screen. */
-const THUMB_MIN_PX = 10;
+const MIN_THUMB_PX = 10;
 
 /** The part of the window that is dragged. */
-type Grip = "start" | "end" | "both";
+type DragHandle = "start" | "end" | "both";
 
 export class Overview {
   readonly element: HTMLElement;
   readonly #canvas = h("canvas", { "aria-hidden": "true" });
   readonly #thumb: HTMLElement;
   readonly #onMove: (viewport: Viewport) => void;
-  #whole: Viewport = { start: 0, end: 1 };
+  #fullRange: Viewport = { start: 0, end: 1 };
   #window: Viewport = { start: 0, end: 1 };
 
   /** @param onMove Called with the requested window. */
@@ -36,23 +36,26 @@ export class Overview {
       "aria-label": "Visible part of the run",
       "aria-valuemin": 0,
       "aria-valuemax": 100,
-      onkeydown: (event) => this.#press(event as KeyboardEvent),
+      onkeydown: (event) => this.#handleKey(event as KeyboardEvent),
     });
     this.element = h(
       "div",
-      { class: "diagram-overview", onpointerdown: (event) => this.#grab(event as PointerEvent) },
+      {
+        class: "diagram-overview",
+        onpointerdown: (event) => this.#startDrag(event as PointerEvent),
+      },
       this.#canvas,
       this.#thumb,
     );
   }
 
   /** Paints the run: the density of events, faults and violations. */
-  paint(frame: Frame, whole: Viewport): void {
-    this.#whole = whole;
+  paint(frame: Frame, fullRange: Viewport): void {
+    this.#fullRange = fullRange;
     const width = Math.max(1, this.element.clientWidth);
     const context = context2d(this.#canvas, width, HEIGHT_PX);
     if (context === null) return;
-    const x = (position: number) => this.#pixel(position, width);
+    const x = (position: number) => this.#toPixel(position, width);
     paintFaultBands(context, frame, x, width);
     paintDensity(context, frame, x, width);
     context.fillStyle = frame.palette.bad;
@@ -63,39 +66,41 @@ export class Overview {
   }
 
   /** Moves the thumb to show a window. */
-  position(window: Viewport): void {
+  setWindow(window: Viewport): void {
     this.#window = window;
-    const { start, end } = this.#whole;
+    const { start, end } = this.#fullRange;
     const left = (window.start - start) / (end - start) * 100;
     const width = (window.end - window.start) / (end - start) * 100;
-    this.#thumb.style.left = `min(${left}%, calc(100% - ${THUMB_MIN_PX}px))`;
-    this.#thumb.style.width = `max(${width}%, ${THUMB_MIN_PX}px)`;
+    this.#thumb.style.left = `min(${left}%, calc(100% - ${MIN_THUMB_PX}px))`;
+    this.#thumb.style.width = `max(${width}%, ${MIN_THUMB_PX}px)`;
     this.#thumb.setAttribute("aria-valuenow", String(Math.round(left + width / 2)));
   }
 
-  #pixel(position: number, width: number): number {
-    return (position - this.#whole.start) / (this.#whole.end - this.#whole.start) * width;
+  #toPixel(position: number, width: number): number {
+    return (position - this.#fullRange.start) / (this.#fullRange.end - this.#fullRange.start) *
+      width;
   }
 
-  #grab(event: PointerEvent): void {
+  #startDrag(event: PointerEvent): void {
     if (event.button !== 0) return;
     event.preventDefault();
     this.#thumb.focus({ preventScroll: true });
     const box = this.element.getBoundingClientRect();
     const positionAt = (clientX: number) =>
-      this.#whole.start + (clientX - box.left) / box.width * (this.#whole.end - this.#whole.start);
+      this.#fullRange.start +
+      (clientX - box.left) / box.width * (this.#fullRange.end - this.#fullRange.start);
     const at = event.clientX - box.left;
     const [left, right] = [this.#window.start, this.#window.end]
-      .map((position) => this.#pixel(position, box.width)) as [number, number];
+      .map((position) => this.#toPixel(position, box.width)) as [number, number];
     const isInside = at >= left - EDGE_PX && at <= right + EDGE_PX;
-    const grip = gripAt(at, left, right);
+    const handle = handleAt(at, left, right);
     const position = positionAt(event.clientX);
-    const from = isInside ? this.#window : this.#centred(position);
+    const from = isInside ? this.#window : this.#centredOn(position);
     if (!isInside) this.#onMove(from);
-    const move = (moved: PointerEvent) => {
-      const offset = positionAt(moved.clientX) - position;
-      const start = grip === "end" ? from.start : from.start + offset;
-      const end = grip === "start" ? from.end : from.end + offset;
+    const move = (moveEvent: PointerEvent) => {
+      const offset = positionAt(moveEvent.clientX) - position;
+      const start = handle === "end" ? from.start : from.start + offset;
+      const end = handle === "start" ? from.end : from.end + offset;
       if (start < end) this.#onMove({ start, end });
     };
     this.element.setPointerCapture(event.pointerId);
@@ -105,12 +110,12 @@ export class Overview {
     this.element.addEventListener("pointercancel", release, { once: true });
   }
 
-  #centred(position: number): Viewport {
-    const half = (this.#window.end - this.#window.start) / 2;
-    return { start: position - half, end: position + half };
+  #centredOn(position: number): Viewport {
+    const halfSpan = (this.#window.end - this.#window.start) / 2;
+    return { start: position - halfSpan, end: position + halfSpan };
   }
 
-  #press(event: KeyboardEvent): void {
+  #handleKey(event: KeyboardEvent): void {
     const span = this.#window.end - this.#window.start;
     const step = { ArrowLeft: -0.2, ArrowRight: 0.2, PageUp: -1, PageDown: 1 }[event.key];
     if (step === undefined || event.ctrlKey || event.altKey || event.metaKey) return;
@@ -121,7 +126,7 @@ export class Overview {
   }
 }
 
-function gripAt(at: number, left: number, right: number): Grip {
+function handleAt(at: number, left: number, right: number): DragHandle {
   if (right - left < 4 * EDGE_PX) return "both";
   if (Math.abs(at - left) <= EDGE_PX) return "start";
   return Math.abs(at - right) <= EDGE_PX ? "end" : "both";

@@ -3,14 +3,13 @@
 import { formatInteger } from "../../../base/plural.ts";
 import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";
 
-/** The minimum distance between ticks, in pixels. */
-const TICK_PX = 90;
+const MIN_TICK_SPACING_PX = 90;
 
 /** Paints ticks over the full height, with labels at the top. */
 export function paintAxis(context: CanvasRenderingContext2D, frame: Frame): void {
   const { viewport: { start, end }, width, layout, palette, axis } = frame;
   const x = xScale(frame);
-  const step = niceStep((end - start) * TICK_PX / width, axis.kind === "order" ? 1 : 0);
+  const step = niceStep((end - start) * MIN_TICK_SPACING_PX / width, axis.kind === "order" ? 1 : 0);
   context.font = `${FONT_SIZE_PX}px ${palette.fontFamily}`;
   context.textAlign = "left";
   context.textBaseline = "middle";
@@ -52,11 +51,13 @@ export function paintLanes(context: CanvasRenderingContext2D, frame: Frame): voi
   context.globalAlpha = 1;
 }
 
-/** Returns the smallest of 1, 2 and 5 times a power of ten that is at least `min` and `floor`. */
-function niceStep(min: number, floor: number): number {
-  const power = 10 ** Math.floor(Math.log10(Math.max(min, floor, 1e-6)));
+/**
+ * Returns the smallest of 1, 2 and 5 times a power of ten that is at least `min` and `lowerLimit`.
+ */
+function niceStep(min: number, lowerLimit: number): number {
+  const power = 10 ** Math.floor(Math.log10(Math.max(min, lowerLimit, 1e-6)));
   const step = [1, 2, 5, 10].find((factor) => factor * power >= min * 0.999) ?? 10;
-  return Math.max(floor, step * power);
+  return Math.max(lowerLimit, step * power);
 }
 
 function formatTick(tick: number, step: number): string {

@@ -31,7 +31,7 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame
   context.lineTo(x - 6, TOP_PX - 9);
   context.lineTo(x + 6, TOP_PX - 9);
   context.fill();
-  paintCopy(context, frame);
+  paintCurrentFlight(context, frame);
   const y = layout.yOf[currentStep.processes[0] ?? -1] ?? NaN;
   if (Number.isNaN(y)) return;
   context.beginPath();
@@ -40,18 +40,18 @@ export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame
   context.stroke();
 }
 
-/** Highlights the copy with a thicker line. */
-function paintCopy(context: CanvasRenderingContext2D, frame: Frame): void {
+/** Highlights the current step's message copy with a thicker line. */
+function paintCurrentFlight(context: CanvasRenderingContext2D, frame: Frame): void {
   const { currentStep, axis, layout: { yOf } } = frame;
-  const copy = currentStep?.flight ?? null;
-  if (copy === null) return;
+  const currentFlight = currentStep?.flight ?? null;
+  if (currentFlight === null) return;
   const x = xScale(frame);
-  const { from, to } = copy.flight;
+  const { from, to } = currentFlight.flight;
   const line = flightLine(
-    copy,
-    x(lineStart(copy, axis)),
+    currentFlight,
+    x(lineStart(currentFlight, axis)),
     yOf[from]!,
-    x(lineEnd(copy, axis)),
+    x(lineEnd(currentFlight, axis)),
     yOf[to]!,
   );
   context.lineWidth = 4;

@@ -9,7 +9,7 @@ import { drawCross } from "./flight_markers.ts";
 import { FONT_SIZE_PX, type Frame, xScale } from "./frame.ts";
 
 /** The top of the fault area, below the axis labels. */
-const TOP = 20;
+const TOP_PX = 20;
 
 /** Paints the faults, below everything else. */
 export function paintFaults(context: CanvasRenderingContext2D, frame: Frame): void {
@@ -23,10 +23,10 @@ export function paintFaults(context: CanvasRenderingContext2D, frame: Frame): vo
     if (group !== null && band.fault.kind === "crash") continue; // The lane's end shows the crash.
     const [left, right] = bandPixels(frame, band);
     if (right < 0 || left > width) continue;
-    if (band.fault.process === null) paintLinks(context, frame, band, left, right, labelEnds);
-    else paintOnLane(context, frame, band, left, right, laneLabelEnds);
+    if (band.fault.process === null) paintLinkFault(context, frame, band, left, right, labelEnds);
+    else paintProcessFault(context, frame, band, left, right, laneLabelEnds);
   }
-  if (healedAt !== null) paintHealing(context, frame, healedAt);
+  if (healedAt !== null) paintHealedLine(context, frame, healedAt);
   context.globalAlpha = 1;
 }
 
@@ -37,7 +37,7 @@ function bandPixels(frame: Frame, { from, to }: FaultBand): [left: number, right
 }
 
 /** Paints a labelled bar above the lanes; a partition also shades the lanes. */
-function paintLinks(
+function paintLinkFault(
   context: CanvasRenderingContext2D,
   frame: Frame,
   { fault: { kind }, label, row }: FaultBand,
@@ -47,7 +47,7 @@ function paintLinks(
 ): void {
   const { palette, layout, width } = frame;
   const colour = kind === "partition" ? palette.bad : palette.warn;
-  const top = TOP + row * FAULT_ROW_PX;
+  const top = TOP_PX + row * FAULT_ROW_PX;
   if (kind === "partition") {
     context.globalAlpha = 0.07;
     context.fillStyle = colour;
@@ -65,15 +65,15 @@ function paintLinks(
   context.stroke();
   context.setLineDash([]);
   const from = Math.max(left, 0) + 4;
-  const needed = context.measureText(label).width;
-  if (from < (labelEnds.get(row) ?? -1) || from + needed > Math.min(right, width)) return;
-  labelEnds.set(row, from + needed + 6);
+  const labelWidth = context.measureText(label).width;
+  if (from < (labelEnds.get(row) ?? -1) || from + labelWidth > Math.min(right, width)) return;
+  labelEnds.set(row, from + labelWidth + 6);
   context.globalAlpha = 1;
   context.fillStyle = palette.fg;
   context.fillText(label, from, top + 6);
 }
 
-function paintOnLane(
+function paintProcessFault(
   context: CanvasRenderingContext2D,
   frame: Frame,
   { fault: { kind, process } }: FaultBand,
@@ -86,35 +86,39 @@ function paintOnLane(
   if (Number.isNaN(y)) return;
   const isCrash = kind === "crash";
   const colour = isCrash ? palette.bad : palette.warn;
-  const half = Math.min(14, layout.gap * 0.3);
+  const halfHeight = Math.min(14, layout.gap * 0.3);
   context.globalAlpha = isCrash ? 0.1 : 0.16;
   context.fillStyle = colour;
-  context.fillRect(left, y - half, right - left, 2 * half);
+  context.fillRect(left, y - halfHeight, right - left, 2 * halfHeight);
   context.globalAlpha = 1;
   context.strokeStyle = colour;
   context.lineWidth = isCrash ? 3 : 1.5;
   context.beginPath();
   if (isCrash) drawCross(context, left, y);
   else {
-    context.moveTo(left, y - half);
-    context.lineTo(left, y + half);
-    context.moveTo(right, y - half);
-    context.lineTo(right, y + half);
+    context.moveTo(left, y - halfHeight);
+    context.lineTo(left, y + halfHeight);
+    context.moveTo(right, y - halfHeight);
+    context.lineTo(right, y + halfHeight);
   }
   context.stroke();
   const label = kind === "pause" ? "paused" : isCrash ? "crashed" : kind;
   // Labels on the same lane don't overlap.
   const from = Math.max(left + 7, 7, labelEnds.get(process!) ?? 0);
-  const until = from + context.measureText(label).width;
-  if (until > right) return;
-  labelEnds.set(process!, until + 8);
+  const labelEnd = from + context.measureText(label).width;
+  if (labelEnd > right) return;
+  labelEnds.set(process!, labelEnd + 8);
   context.fillStyle = palette.fg;
   // Messages to a crashed process end on its lane, so the label goes in the empty space below.
   const isBelow = isCrash && layout.gap >= 50;
-  context.fillText(label, from, y + (isBelow ? half + 8 : half > 12 ? half - 7 : 9));
+  context.fillText(
+    label,
+    from,
+    y + (isBelow ? halfHeight + 8 : halfHeight > 12 ? halfHeight - 7 : 9),
+  );
 }
 
-function paintHealing(
+function paintHealedLine(
   context: CanvasRenderingContext2D,
   frame: Frame,
   healedAt: number,
@@ -127,7 +131,7 @@ function paintHealing(
   context.lineWidth = 2;
   context.setLineDash([7, 4]);
   context.beginPath();
-  context.moveTo(x, TOP - 4);
+  context.moveTo(x, TOP_PX - 4);
   context.lineTo(x, layout.height);
   context.stroke();
   context.setLineDash([]);

@@ -11,12 +11,12 @@ import { drawCross } from "./flight_markers.ts";
 import { FONT_SIZE_PX, type Frame, MARGIN_PX, xScale } from "./frame.ts";
 
 /** The top of the view bands, below the axis labels. */
-const TOP = 20;
+const TOP_PX = 20;
 /** The minimum width of a stall, in pixels. */
-const STALL_MIN_PX = 5;
-/** The distance between its hatching lines. */
+const MIN_STALL_PX = 5;
+/** The distance between the hatching lines of a stall. */
 const HATCH_PX = 4;
-const STATE_PX = 5;
+const TRANSFER_ICON_PX = 5;
 
 /** Paints a band for each view, with its number and its members above the lanes. */
 export function paintViews(context: CanvasRenderingContext2D, frame: Frame): void {
@@ -37,9 +37,9 @@ export function paintViews(context: CanvasRenderingContext2D, frame: Frame): voi
     context.globalAlpha = 1;
     context.fillStyle = palette.fg;
     const from = Math.max(left, 0) + 5;
-    const available = Math.min(right, width) - from - 3;
+    const availablePx = Math.min(right, width) - from - 3;
     const label = viewLabels(band, frame).find((text) =>
-      context.measureText(text).width <= available
+      context.measureText(text).width <= availablePx
     );
     if (label !== undefined) context.fillText(label, from, top + FAULT_ROW_PX / 2);
   });
@@ -61,11 +61,11 @@ function viewLabels({ view }: ViewBand, { scene: { names } }: Frame): string[] {
  * its exit.
  */
 export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Frame): void {
-  const { group, layout: { shown, yOf }, palette } = frame;
+  const { group, layout: { shown: shownProcesses, yOf }, palette } = frame;
   if (group === null) return;
   context.strokeStyle = palette.muted;
   context.lineWidth = 1;
-  for (const process of shown) {
+  for (const process of shownProcesses) {
     const y = Math.round(yOf[process]!) + 0.5;
     for (const segment of group.lanes[process]!.segments) {
       const [left, right] = toPixels(frame, segment);
@@ -82,7 +82,7 @@ export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Fram
   context.globalAlpha = 1;
 }
 
-function paintEnd(
+function paintExit(
   context: CanvasRenderingContext2D,
   frame: Frame,
   { at, why }: LaneEnd,
@@ -121,32 +121,32 @@ export function paintViewStarts(context: CanvasRenderingContext2D, frame: Frame)
   if (group === null) return;
   for (const process of layout.shown) {
     const { end } = group.lanes[process]!;
-    if (end !== null) paintEnd(context, frame, end, layout.yOf[process]!);
+    if (end !== null) paintExit(context, frame, end, layout.yOf[process]!);
   }
-  const half = halfHeight(frame);
-  for (const shown of group.starts) {
-    const y = layout.yOf[shown.start.process]!;
-    const [left, right] = stallBox(frame, shown);
+  const halfHeightPx = halfHeight(frame);
+  for (const span of group.starts) {
+    const y = layout.yOf[span.start.process]!;
+    const [left, right] = stallBox(frame, span);
     if (Number.isNaN(y) || right < -MARGIN_PX || left > width + MARGIN_PX) continue;
-    if (shown.start.isJoiner) {
-      if (shown.start.restored > 0) paintStateTransfer(context, frame, right, y);
+    if (span.start.isJoiner) {
+      if (span.start.restored > 0) paintStateTransfer(context, frame, right, y);
       continue;
     }
     context.globalAlpha = 0.85;
     context.fillStyle = palette.bg;
-    context.fillRect(left, y - half, right - left, 2 * half);
+    context.fillRect(left, y - halfHeightPx, right - left, 2 * halfHeightPx);
     context.globalAlpha = 1;
     context.strokeStyle = palette.fg;
     context.lineWidth = 1;
     context.save();
     context.beginPath();
-    context.rect(left, y - half, right - left, 2 * half);
+    context.rect(left, y - halfHeightPx, right - left, 2 * halfHeightPx);
     context.clip();
     context.stroke();
     context.beginPath();
-    for (let x = left - 2 * half; x < right; x += HATCH_PX) {
-      context.moveTo(x, y + half);
-      context.lineTo(x + 2 * half, y - half);
+    for (let x = left - 2 * halfHeightPx; x < right; x += HATCH_PX) {
+      context.moveTo(x, y + halfHeightPx);
+      context.lineTo(x + 2 * halfHeightPx, y - halfHeightPx);
     }
     context.globalAlpha = 0.6;
     context.stroke();
@@ -166,7 +166,12 @@ function paintStateTransfer(
   context.strokeStyle = palette.fg;
   context.lineWidth = 1.5;
   context.beginPath();
-  context.rect(x - STATE_PX, y - STATE_PX - 2, 2 * STATE_PX, 2 * STATE_PX + 4);
+  context.rect(
+    x - TRANSFER_ICON_PX,
+    y - TRANSFER_ICON_PX - 2,
+    2 * TRANSFER_ICON_PX,
+    2 * TRANSFER_ICON_PX + 4,
+  );
   context.fill();
   for (const row of [-3, 0, 3]) {
     context.moveTo(x - 2.5, y + row);
@@ -179,19 +184,19 @@ function paintStateTransfer(
 export function describeGroupAt(frame: Frame, x: number, y: number): string | null {
   const { group, layout, scene: { names, report: { views = [] } } } = frame;
   if (group === null) return null;
-  const half = halfHeight(frame);
-  for (const shown of group.starts) {
-    const { start } = shown;
-    const [left, right] = stallBox(frame, shown);
-    const reach = start.isJoiner ? STATE_PX + 2 : 2;
-    const isHit = x >= left - reach && x <= right + reach &&
-      Math.abs(y - layout.yOf[start.process]!) <= half;
+  const halfHeightPx = halfHeight(frame);
+  for (const span of group.starts) {
+    const { start } = span;
+    const [left, right] = stallBox(frame, span);
+    const tolerancePx = start.isJoiner ? TRANSFER_ICON_PX + 2 : 2;
+    const isHit = x >= left - tolerancePx && x <= right + tolerancePx &&
+      Math.abs(y - layout.yOf[start.process]!) <= halfHeightPx;
     if (isHit) return describeStart(start, start.view, views, names);
   }
   const top = bandsTop(frame);
   if (y < top || y > top + FAULT_ROW_PX) return null;
-  const band = group.bands.find((each) => {
-    const [left, right] = toPixels(frame, each);
+  const band = group.bands.find((viewBand) => {
+    const [left, right] = toPixels(frame, viewBand);
     return x >= left && x < right;
   });
   return band === undefined ? null : describeView(band.view, views, names);
@@ -199,16 +204,16 @@ export function describeGroupAt(frame: Frame, x: number, y: number): string | nu
 
 /** Returns the top of the view bands, below the link faults. */
 function bandsTop({ scene: { faults } }: Frame): number {
-  return TOP + countFaultRows(faults) * FAULT_ROW_PX;
+  return TOP_PX + countFaultRows(faults) * FAULT_ROW_PX;
 }
 
 function halfHeight({ layout }: Frame): number {
   return Math.min(14, layout.gap * 0.3);
 }
 
-function stallBox(frame: Frame, shown: ShownStart): [left: number, right: number] {
-  const [left, right] = toPixels(frame, shown);
-  return [shown.start.isJoiner ? right : Math.min(left, right - STALL_MIN_PX), right];
+function stallBox(frame: Frame, span: ShownStart): [left: number, right: number] {
+  const [left, right] = toPixels(frame, span);
+  return [span.start.isJoiner ? right : Math.min(left, right - MIN_STALL_PX), right];
 }
 
 /** Converts a span to pixels, clamped to just beyond the window's edges. */

@@ -13,12 +13,12 @@ import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./fr
 
 /** The distance of the first bar from the lane, and the maximum height of a row. */
 const OFFSET_PX = 7;
-const PITCH_MAX = 6.5;
+const MAX_PITCH_PX = 6.5;
 /** Rows thinner than this are indistinguishable, so only every Nth row gets bars. */
-const PITCH_MIN = 2;
+const MIN_PITCH_PX = 2;
 /** The dash and gap lengths of an undelivered message's bar, in pixels. */
-const STROKE = 7;
-const GAP = 4;
+const DASH_PX = 7;
+const DASH_GAP_PX = 4;
 /**
  * The number of rows is rounded up to one of these, so that the scale doesn't change with every
  * movement.
@@ -26,8 +26,8 @@ const GAP = 4;
 const ROW_COUNTS = [4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024];
 
 /** The maximum number of bars, while the window moves and at rest. */
-const MOVING_MAX = 1500;
-const RESTING_MAX = 6000;
+const MAX_MOVING_BARS = 1500;
+const MAX_RESTING_BARS = 6000;
 
 /** Lays out the bars in a window. */
 export function layOutBars(frame: Omit<Frame, "bars">): BarLayout {
@@ -43,14 +43,14 @@ export function layOutBars(frame: Omit<Frame, "bars">): BarLayout {
   }
   const rows = ROW_COUNTS.find((rows) => rows >= rowsUsed) ?? rowsUsed;
   const stride = Math.max(
-    Math.ceil(PITCH_MIN / pitchFor(rows, layout)),
-    Math.ceil(count / (isMoving ? MOVING_MAX : RESTING_MAX)),
+    Math.ceil(MIN_PITCH_PX / pitchFor(rows, layout)),
+    Math.ceil(count / (isMoving ? MAX_MOVING_BARS : MAX_RESTING_BARS)),
   );
   return { rows, stride };
 }
 
 function pitchFor(rows: number, { barSpace }: LaneLayout): number {
-  return Math.min(PITCH_MAX, (barSpace - OFFSET_PX) / rows);
+  return Math.min(MAX_PITCH_PX, (barSpace - OFFSET_PX) / rows);
 }
 
 function rowPitch({ layout, bars: { rows } }: Frame): number {
@@ -103,7 +103,7 @@ export interface Bar {
 function paintBars(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
   const { width, held, scene: { index }, palette } = frame;
   const { stride } = frame.bars;
-  const shift = xScale(frame)(frame.axis.start) % (STROKE + GAP);
+  const shift = xScale(frame)(frame.axis.start) % (DASH_PX + DASH_GAP_PX);
   for (const holdBack of held[process]!.holdBacks) {
     if (holdBack.row % stride !== 0) continue;
     const bar = barGeometry(frame, process, holdBack);
@@ -125,22 +125,22 @@ function dashedFill(
   colour: string,
   shift: number,
 ): CanvasPattern | string {
-  let pattern = patterns.get(colour);
+  let pattern = patternCache.get(colour);
   if (pattern === undefined) {
     const tile = document.createElement("canvas");
-    tile.width = STROKE + GAP;
+    tile.width = DASH_PX + DASH_GAP_PX;
     tile.height = 1;
     const tileContext = tile.getContext("2d")!;
     tileContext.fillStyle = colour;
-    tileContext.fillRect(0, 0, STROKE, 1);
+    tileContext.fillRect(0, 0, DASH_PX, 1);
     pattern = context.createPattern(tile, "repeat");
-    patterns.set(colour, pattern);
+    patternCache.set(colour, pattern);
   }
   pattern?.setTransform(new DOMMatrix([1, 0, 0, 1, shift, 0]));
   return pattern ?? colour;
 }
 
-const patterns = new Map<string, CanvasPattern | null>();
+const patternCache = new Map<string, CanvasPattern | null>();
 
 /**
  * Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its

@@ -6,14 +6,13 @@ import { FONT_SIZE_PX, type Frame, isDimmed, xScale } from "./frame.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { Palette } from "./palette.ts";
 
-/** The distance of a name from its event, and the minimum distance between names. */
-const ABOVE_PX = 13;
-const APART_PX = 5;
+const LABEL_OFFSET_PX = 13;
+const MIN_LABEL_GAP_PX = 5;
 /**
  * How far the label of a violating event may be shifted, so that all of a violation's labels are
  * readable. This is less than a label's width, so labels never swap order.
  */
-const SHIFT_MAX_PX = 20;
+const MAX_SHIFT_PX = 20;
 
 /** A name with its position. */
 export interface Label {
@@ -38,18 +37,23 @@ export function placeLabels(
   const { kind } = scene.index.columns;
   const isFocused = (e: number) => e === cones?.event || e === frame.hovered;
   const isUndimmed = (e: number) => !isDimmed(frame, e);
-  const all = visible.events;
-  const violating = new Set(scene.violations.map(({ event }) => event));
-  const wanted = isDense(frame, visible) ? all.filter(isFocused) : [
-    ...all.filter(isFocused),
-    ...all.filter((e) => violating.has(e) && isUndimmed(e)),
-    ...all.filter((e) => kind[e] === MULTICAST && isUndimmed(e)),
-    ...all.filter((e) => kind[e] === DELIVER && isUndimmed(e)),
+  const visibleEvents = visible.events;
+  const violatingEvents = new Set(scene.violations.map(({ event }) => event));
+  const candidates = isDense(frame, visible) ? visibleEvents.filter(isFocused) : [
+    ...visibleEvents.filter(isFocused),
+    ...visibleEvents.filter((e) => violatingEvents.has(e) && isUndimmed(e)),
+    ...visibleEvents.filter((e) => kind[e] === MULTICAST && isUndimmed(e)),
+    ...visibleEvents.filter((e) => kind[e] === DELIVER && isUndimmed(e)),
   ];
-  const taken = new Map<number, Span[]>();
-  return [...new Set(wanted)].flatMap((e) => {
-    const reach = violating.has(e) ? SHIFT_MAX_PX : 0;
-    return placeLabel(context, frame, { event: e, isFocused: isFocused(e), reach }, taken) ?? [];
+  const occupiedByProcess = new Map<number, Span[]>();
+  return [...new Set(candidates)].flatMap((e) => {
+    const maxShift = violatingEvents.has(e) ? MAX_SHIFT_PX : 0;
+    return placeLabel(
+      context,
+      frame,
+      { event: e, isFocused: isFocused(e), reach: maxShift },
+      occupiedByProcess,
+    ) ?? [];
   });
 }
 
@@ -64,10 +68,10 @@ export function paintLabels(
   context.lineWidth = 3;
   context.strokeStyle = palette.bg;
   for (const { event, name, x, isFocused } of labels) {
-    const isPlain = index.columns.kind[event] !== MULTICAST && !isFocused;
-    const y = yOf[index.columns.process[event]!]! - ABOVE_PX;
+    const isMuted = index.columns.kind[event] !== MULTICAST && !isFocused;
+    const y = yOf[index.columns.process[event]!]! - LABEL_OFFSET_PX;
     context.font = labelFont(palette, isFocused);
-    context.fillStyle = isPlain ? palette.muted : palette.fg;
+    context.fillStyle = isMuted ? palette.muted : palette.fg;
     context.strokeText(name, x, y);
     context.fillText(name, x, y);
   }
@@ -77,22 +81,26 @@ export function paintLabels(
 function placeLabel(
   context: CanvasRenderingContext2D,
   frame: Frame,
-  { event, isFocused, reach }: { event: number; isFocused: boolean; reach: number },
-  taken: Map<number, Span[]>,
+  { event, isFocused, reach: maxShift }: { event: number; isFocused: boolean; reach: number },
+  occupiedByProcess: Map<number, Span[]>,
 ): Label | null {
   const { scene: { index }, axis, palette, width } = frame;
   const process = index.columns.process[event]!;
   const name = index.nameOf(index.messageOf[event]!);
   context.font = labelFont(palette, isFocused);
-  const half = context.measureText(name).width / 2;
+  const halfWidth = context.measureText(name).width / 2;
   const middle = xScale(frame)(axis.positions[event]!);
-  const wanted = Math.min(Math.max(middle, half + 2), width - half - 2);
-  const spans = taken.get(process) ?? [[-Infinity, -APART_PX], [width + APART_PX, Infinity]];
-  const x = findLabelPosition(wanted, half, spans, { apart: APART_PX, reach });
+  const preferredX = Math.min(Math.max(middle, halfWidth + 2), width - halfWidth - 2);
+  const spans = occupiedByProcess.get(process) ??
+    [[-Infinity, -MIN_LABEL_GAP_PX], [width + MIN_LABEL_GAP_PX, Infinity]];
+  const x = findLabelPosition(preferredX, halfWidth, spans, {
+    apart: MIN_LABEL_GAP_PX,
+    reach: maxShift,
+  });
   if (x === null) return null;
-  spans.push([x - half, x + half]);
-  taken.set(process, spans);
-  return { event, name, x, isShifted: x !== wanted, isFocused };
+  spans.push([x - halfWidth, x + halfWidth]);
+  occupiedByProcess.set(process, spans);
+  return { event, name, x, isShifted: x !== preferredX, isFocused };
 }
 
 function labelFont({ fontFamily }: Palette, isFocused: boolean): string {

@@ -19,10 +19,9 @@ const NESTED_IN_RING = 4;
 const LAYERS = [RECEIVE, NESTED_IN_RING, MULTICAST, NESTED_IN_DISC, DELIVER];
 
 /** With more events per pixel of a lane than this, on average, a silhouette replaces the marks. */
-const DENSE = 0.4;
-/** The size of marks, from the densest to the sparsest. */
-const RADIUS_MIN = 2.2;
-const RADIUS_MAX = 4.6;
+const MAX_EVENTS_PER_PX = 0.4;
+const MIN_RADIUS_PX = 2.2;
+const MAX_RADIUS_PX = 4.6;
 
 export interface VisibleEvents {
   readonly events: readonly number[];
@@ -39,19 +38,19 @@ export interface VisibleEvents {
 export function visibleEvents(frame: Frame): VisibleEvents {
   const { axis: { kind, positions }, viewport: { start, end }, scene: { index } } = frame;
   const events: number[] = [];
-  let inWindow = 0;
+  let countInWindow = 0;
   let first = -1;
   let last = -1;
   for (let e = 0; e < index.length; e++) {
     // Show whole columns, so that the visible events are contiguous in the linear order.
     const position = kind === "order" ? Math.floor(positions[e]!) : positions[e]!;
     if (position < start || position > end) continue;
-    inWindow++;
+    countInWindow++;
     if (first < 0) first = e;
     last = e;
     if (isEventShown(frame, e)) events.push(e);
   }
-  return { events, inWindow, first, last };
+  return { events, inWindow: countInWindow, first, last };
 }
 
 /**
@@ -65,12 +64,12 @@ export function firstOffscreenEvent(frame: Frame): number {
 
 /** Whether there are too many events for individual marks. */
 export function isDense({ width, layout }: Frame, { events }: VisibleEvents): boolean {
-  return events.length > DENSE * width * layout.shown.length;
+  return events.length > MAX_EVENTS_PER_PX * width * layout.shown.length;
 }
 
 function markRadius({ width, layout }: Frame, { events }: VisibleEvents): number {
   const spacing = width * layout.shown.length / Math.max(1, events.length);
-  return Math.min(RADIUS_MAX, Math.max(RADIUS_MIN, spacing / 2.4));
+  return Math.min(MAX_RADIUS_PX, Math.max(MIN_RADIUS_PX, spacing / 2.4));
 }
 
 /** Paints the events. Where they overlap, the labelled one is on top. */
@@ -78,10 +77,10 @@ export function paintMarks(
   context: CanvasRenderingContext2D,
   frame: Frame,
   visible: VisibleEvents,
-  labelled: ReadonlySet<number>,
+  labelledEvents: ReadonlySet<number>,
 ): void {
   if (isDense(frame, visible)) paintDensity(context, frame, visible);
-  else paintShapes(context, frame, visible, labelled);
+  else paintShapes(context, frame, visible, labelledEvents);
 }
 
 /** Adds a mark to the current path; `shape` is an event's kind, or a nested delivery. */
@@ -93,11 +92,12 @@ function drawMark(
   radius: number,
 ): void {
   if (shape >= DELIVER) {
-    const reach = radius * (shape === DELIVER ? 1.25 : shape === NESTED_IN_DISC ? 0.62 : 0.75);
-    context.moveTo(x, y - reach);
-    context.lineTo(x + reach, y);
-    context.lineTo(x, y + reach);
-    context.lineTo(x - reach, y);
+    const halfDiagonal = radius *
+      (shape === DELIVER ? 1.25 : shape === NESTED_IN_DISC ? 0.62 : 0.75);
+    context.moveTo(x, y - halfDiagonal);
+    context.lineTo(x + halfDiagonal, y);
+    context.lineTo(x, y + halfDiagonal);
+    context.lineTo(x - halfDiagonal, y);
     context.closePath();
     return;
   }
@@ -110,7 +110,7 @@ function paintShapes(
   context: CanvasRenderingContext2D,
   frame: Frame,
   visible: VisibleEvents,
-  labelled: ReadonlySet<number>,
+  labelledEvents: ReadonlySet<number>,
 ): void {
   const { scene: { index }, axis, layout: { yOf }, palette } = frame;
   const { kind, process } = index.columns;
@@ -128,8 +128,8 @@ function paintShapes(
    */
   const isRaised = (e: number) =>
     [-1, 1].some((step) => overlaps(e, index.neighbourOf(e, step))) &&
-    [e, index.arrivalOf[e]!, index.deliveryOf[e]!].some((own) =>
-      labelled.has(own) && overlaps(e, own)
+    [e, index.arrivalOf[e]!, index.deliveryOf[e]!].some((partner) =>
+      labelledEvents.has(partner) && overlaps(e, partner)
     );
   const groups = Map.groupBy(visible.events, (e) => {
     const isDim = isDimmed(frame, e);
@@ -176,17 +176,20 @@ function paintDensity(
   const { kind, process } = index.columns;
   const x = xScale(frame);
   const columns = Math.ceil(width) + 1;
-  const row = new Map(layout.shown.map((p, i) => [p, i]));
+  const rowByProcess = new Map(layout.shown.map((p, i) => [p, i]));
   const counts = [0, 1].map(() => new Uint32Array(columns * layout.shown.length));
   for (const e of events) {
     const column = Math.min(columns - 1, Math.max(0, Math.floor(x(axis.positions[e]!))));
-    counts[kind[e] === DELIVER ? 1 : 0]![row.get(process[e]!)! * columns + column]!++;
+    counts[kind[e] === DELIVER ? 1 : 0]![rowByProcess.get(process[e]!)! * columns + column]!++;
   }
-  const maxCount = Math.max(1, ...counts.map((each) => each.reduce((a, b) => Math.max(a, b), 0)));
+  const maxCount = Math.max(
+    1,
+    ...counts.map((laneCounts) => laneCounts.reduce((a, b) => Math.max(a, b), 0)),
+  );
   const heightOf = (count: number) => Math.sqrt(count / maxCount) * layout.gap * 0.24;
   for (const process of layout.shown) {
     const y = layout.yOf[process]!;
-    const base = row.get(process)! * columns;
+    const base = rowByProcess.get(process)! * columns;
     context.fillStyle = palette.processes[process % 8]!;
     context.beginPath();
     paintSilhouette(context, y, -1, counts[1]!.subarray(base, base + columns), heightOf);

@@ -11,9 +11,9 @@ import { DIM_OPACITY, type Frame } from "./frame.ts";
 import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
 
 /** With more lines than this, their outlines aren't dashed, which would take too long. */
-const DASHED_MAX = 250;
+const MAX_DASHED_OUTLINES = 250;
 /** With more lines of a colour than this, they become more transparent. */
-const DENSE = 100;
+const MAX_OPAQUE_LINES = 100;
 
 export function paintMessages(
   context: CanvasRenderingContext2D,
@@ -24,24 +24,24 @@ export function paintMessages(
   context.lineCap = "butt";
   if (cones !== null) paintOutlines(context, frame, lines);
   const groups = Map.groupBy(lines, (line) => styleKey(frame, line));
-  for (const [groupKey, group] of groups) paintGroup(context, frame, groupKey, group);
+  for (const [groupKey, group] of groups) paintLineGroup(context, frame, groupKey, group);
   const highlighted = lines.filter((line) => isHighlighted(frame, line));
   for (
     const [groupKey, group] of Map.groupBy(highlighted, (line) => highlightedStyleKey(frame, line))
   ) {
-    paintGroup(context, frame, groupKey, group);
+    paintLineGroup(context, frame, groupKey, group);
   }
   context.globalAlpha = 1;
   context.setLineDash([]);
   for (const line of lines) {
     paintMarker(context, frame, line);
-    if (line.isIgnored) paintSquare(context, frame, line);
+    if (line.isIgnored) paintIgnoredMarker(context, frame, line);
   }
   context.globalAlpha = 1;
 }
 
 /** Paints all lines of one style together, since each stroke call is slow. */
-function paintGroup(
+function paintLineGroup(
   context: CanvasRenderingContext2D,
   { palette }: Frame,
   groupKey: string,
@@ -49,9 +49,9 @@ function paintGroup(
 ): void {
   const [sender, state, style] = groupKey.split(" ");
   context.strokeStyle = palette.processes[Number(sender)]!;
-  const crowded = (DENSE / Math.max(DENSE, lines.length)) ** 0.5 * 0.8;
-  context.globalAlpha = ALPHAS.get(state!) ?? crowded;
-  context.lineWidth = state === "marked" ? 2.6 : style === "retransmission" ? 2 : 1.2;
+  const densityAlpha = (MAX_OPAQUE_LINES / Math.max(MAX_OPAQUE_LINES, lines.length)) ** 0.5 * 0.8;
+  context.globalAlpha = ALPHAS.get(state!) ?? densityAlpha;
+  context.lineWidth = state === "highlighted" ? 2.6 : style === "retransmission" ? 2 : 1.2;
   context.setLineDash(DASHES[style as FlightStyle]);
   context.beginPath();
   for (const { x1, y1, x2, y2 } of lines) {
@@ -62,35 +62,37 @@ function paintGroup(
 }
 
 /**
- * The opacity of lines by state. `aside` is for lines of the selected message that lead to events
- * unrelated to the selected one.
+ * The opacity of lines by state. "unrelated" is for lines of the selected message that lead to
+ * events concurrent with the selected one.
  */
 const ALPHAS: ReadonlyMap<string, number> = new Map([
   ["dim", DIM_OPACITY],
-  ["aside", 0.5],
-  ["marked", 1],
+  ["unrelated", 0.5],
+  ["highlighted", 1],
 ]);
 
-function highlightedStyleKey(frame: Frame, { sender, style: groupKey, to }: MessageLine): string {
-  const isAside = relationOf(frame, to) === CONCURRENT;
-  return `${sender % 8} ${isAside ? "aside" : "marked"} ${groupKey}`;
+function highlightedStyleKey(frame: Frame, { sender, style, to }: MessageLine): string {
+  const isUnrelated = relationToSelection(frame, to) === CONCURRENT;
+  return `${sender % 8} ${isUnrelated ? "unrelated" : "highlighted"} ${style}`;
 }
 
-function styleKey(frame: Frame, { sender, style: groupKey, to }: MessageLine): string {
-  return `${sender % 8} ${relationOf(frame, to) === CONCURRENT ? "dim" : "lit"} ${groupKey}`;
+function styleKey(frame: Frame, { sender, style, to }: MessageLine): string {
+  return `${sender % 8} ${
+    relationToSelection(frame, to) === CONCURRENT ? "dim" : "normal"
+  } ${style}`;
 }
 
 /**
  * Returns the relation of a line's target to the selected event. Returns `SELECTED` if nothing is
  * selected, and for lines that are related only through a violation.
  */
-function relationOf({ cones, related, scene }: Frame, to: number): number {
+function relationToSelection({ cones, related, scene }: Frame, to: number): number {
   if (cones === null) return SELECTED;
   if (to === NONE) return CONCURRENT;
   const relation = cones.relations[to]!;
   const cause = scene.index.causeOf[to]!;
-  const isFromInside = cause !== NONE && cones.relations[cause] !== CONCURRENT;
-  const isRelated = relation !== CONCURRENT && isFromInside;
+  const isCauseInCone = cause !== NONE && cones.relations[cause] !== CONCURRENT;
+  const isRelated = relation !== CONCURRENT && isCauseInCone;
   return relation === SELECTED
     ? PAST
     : isRelated
@@ -116,9 +118,9 @@ function paintOutlines(
     context.strokeStyle = colour;
     context.globalAlpha = 0.38;
     context.lineWidth = 5;
-    const outlined = lines.filter(({ to }) => relationOf(frame, to) === relation);
-    if (frame.isMoving && outlined.length > DASHED_MAX) continue;
-    context.setLineDash(outlined.length > DASHED_MAX ? [] : [...dash]);
+    const outlined = lines.filter(({ to }) => relationToSelection(frame, to) === relation);
+    if (frame.isMoving && outlined.length > MAX_DASHED_OUTLINES) continue;
+    context.setLineDash(outlined.length > MAX_DASHED_OUTLINES ? [] : [...dash]);
     context.beginPath();
     for (const { x1, y1, x2, y2 } of outlined) {
       context.moveTo(x1, y1);
@@ -129,7 +131,7 @@ function paintOutlines(
 }
 
 /** Marks a copy that arrived without causing an event. */
-function paintSquare(
+function paintIgnoredMarker(
   context: CanvasRenderingContext2D,
   { palette, cones }: Frame,
   { x2, y2, sender }: MessageLine,
@@ -144,24 +146,24 @@ function paintSquare(
   context.stroke();
 }
 
-/** Paints the fate of a copy at the end of its line, or a retransmission marker at the start. */
+/** Paints the outcome of a copy at the end of its line, or a retransmission marker at the start. */
 function paintMarker(
   context: CanvasRenderingContext2D,
   frame: Frame,
   line: MessageLine,
 ): void {
-  const { style: groupKey, x1, y1, x2, y2, sender, to } = line;
-  if (groupKey === "message" || groupKey === "duplicate") return;
+  const { style, x1, y1, x2, y2, sender, to } = line;
+  if (style === "message" || style === "duplicate") return;
   const { palette } = frame;
-  context.globalAlpha = relationOf(frame, to) === CONCURRENT ? DIM_OPACITY * 2 : 1;
+  context.globalAlpha = relationToSelection(frame, to) === CONCURRENT ? DIM_OPACITY * 2 : 1;
   context.lineWidth = 2;
-  context.strokeStyle = groupKey === "retransmission"
+  context.strokeStyle = style === "retransmission"
     ? palette.processes[sender % 8]!
-    : groupKey === "underway"
+    : style === "underway"
     ? palette.muted
     : palette.bad;
   context.beginPath();
-  if (groupKey === "retransmission") drawRetransmission(context, x1, y1 + Math.sign(y2 - y1) * 9);
-  else MARKERS[groupKey](context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
+  if (style === "retransmission") drawRetransmission(context, x1, y1 + Math.sign(y2 - y1) * 9);
+  else MARKERS[style](context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
   context.stroke();
 }

@@ -79,14 +79,14 @@ function paintViolation(
   frame: Frame,
   event: number,
 ): void {
-  const at = eventPoint(frame, event);
-  if (at === null) return;
+  const point = eventPoint(frame, event);
+  if (point === null) return;
   const { palette } = frame;
   paintRing(context, frame, event, 7.5, palette.bad);
   context.beginPath();
   context.lineWidth = 2.5;
   context.strokeStyle = palette.bad;
-  drawCross(context, at.x, at.y - 24);
+  drawCross(context, point.x, point.y - 24);
   context.stroke();
 }
 
@@ -97,12 +97,12 @@ function paintRing(
   radius: number,
   colour: string,
 ): void {
-  const at = eventPoint(frame, event);
-  if (at === null) return;
+  const point = eventPoint(frame, event);
+  if (point === null) return;
   context.beginPath();
   context.lineWidth = 2;
   context.strokeStyle = colour;
-  context.arc(at.x, at.y, radius, 0, 2 * Math.PI);
+  context.arc(point.x, point.y, radius, 0, 2 * Math.PI);
   context.stroke();
 }
 
@@ -111,8 +111,8 @@ function paintSelectedBar(context: CanvasRenderingContext2D, frame: Frame, event
   const { scene: { index }, held, palette } = frame;
   const process = index.columns.process[event]!;
   const message = index.messageOf[event]!;
-  const holdBack = held[process]!.holdBacks.find((each) =>
-    each.message === message && (each.from === event || each.to === event)
+  const holdBack = held[process]!.holdBacks.find((candidate) =>
+    candidate.message === message && (candidate.from === event || candidate.to === event)
   );
   if (holdBack === undefined || Number.isNaN(frame.layout.yOf[process]!)) return;
   const bar = barGeometry(frame, process, holdBack);

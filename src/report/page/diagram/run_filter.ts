@@ -45,12 +45,12 @@ function describeExcerpt(
   { index, report }: Scene,
   { hidden, messages, description }: Excerpt,
 ): string {
-  const all = index.processes;
-  const sent = report.event.messages ??
+  const processCount = index.processes;
+  const messageCount = report.event.messages ??
     sumBy(index.columns.kind, (kind) => kind === MULTICAST ? 1 : 0);
   const parts = [
-    ...(hidden.size === 0 ? [] : [`${all - hidden.size} of ${all} processes`]),
-    `${messages.length} of ${formatInteger(sent)} messages`,
+    ...(hidden.size === 0 ? [] : [`${processCount - hidden.size} of ${processCount} processes`]),
+    `${messages.length} of ${formatInteger(messageCount)} messages`,
   ];
   return `This is an excerpt: ${parts.join(" and ")}, ${description}.`;
 }
@@ -117,7 +117,7 @@ export class RunFilter {
       (_, m) => messages.has(index.senderOf(m), index.seqOf(m)) ? 1 : 0,
     );
     const { process } = index.columns;
-    const held = holdBacks(
+    const holdBackLanes = holdBacks(
       index,
       (message) => isShown[message] === 1,
       (arrival) => scene.group?.droppedAt(arrival) ?? NONE,
@@ -129,11 +129,11 @@ export class RunFilter {
       ),
       layout: layOutLanes(index.processes, lanes, {
         faultRows: countFaultRows(faults) + (scene.group === null ? 0 : 1),
-        hasBars: lanes.length > 0 && held[lanes.at(-1)!]!.rows > 0,
+        hasBars: lanes.length > 0 && holdBackLanes[lanes.at(-1)!]!.rows > 0,
         height: this.#lanesHeight?.(),
       }),
       isShown,
-      held,
+      held: holdBackLanes,
     };
   }
 
@@ -141,14 +141,14 @@ export class RunFilter {
   ensureVisible({ scene, isShown }: FilteredRun, events: readonly number[]): void {
     const { index: { columns: { process }, messageOf } } = scene;
     const { hidden, messages } = this.#form.filter;
-    const isMissing = (event: number) => isShown[messageOf[event]!] === 0;
-    if (!events.some((event) => isMissing(event) || hidden.has(process[event]!))) return;
+    const isFilteredOut = (event: number) => isShown[messageOf[event]!] === 0;
+    if (!events.some((event) => isFilteredOut(event) || hidden.has(process[event]!))) return;
     if (this.#note.isShown) this.#chooseExcerpt(scene, events[0]!);
     else {
-      const wanted = new Set(events.map((event) => process[event]!));
+      const neededProcesses = new Set(events.map((event) => process[event]!));
       this.#form.set({
-        hidden: new Set([...hidden].filter((each) => !wanted.has(each))),
-        messages: events.some(isMissing) ? MessageFilter.ALL : messages,
+        hidden: new Set([...hidden].filter((hiddenProcess) => !neededProcesses.has(hiddenProcess))),
+        messages: events.some(isFilteredOut) ? MessageFilter.ALL : messages,
       });
     }
     this.#onChange();
@@ -164,15 +164,16 @@ export class RunFilter {
 
   #chooseExcerpt(scene: Scene, event: number): void {
     // An excerpt from the start of the run might miss all view changes.
-    const isWhole = this.#lanesHeight !== undefined || (scene.opensAtViewChange && event === NONE);
-    const excerpt = isWhole ? null : excerptAround(scene, event);
+    const showsWholeRun = this.#lanesHeight !== undefined ||
+      (scene.opensAtViewChange && event === NONE);
+    const excerpt = showsWholeRun ? null : excerptAround(scene, event);
     this.#note.hide();
     if (excerpt === null) return this.#form.set(NO_FILTER);
     const { index } = scene;
     const { hidden, messages } = excerpt;
-    const shown = messages.map((m) => ({ sender: index.senderOf(m), seq: index.seqOf(m) }));
+    const messageIds = messages.map((m) => ({ sender: index.senderOf(m), seq: index.seqOf(m) }));
     const nameOf = (sender: number) => index.senderNames[sender] ?? String(sender);
-    this.#form.set({ hidden, messages: MessageFilter.of(shown, nameOf) });
+    this.#form.set({ hidden, messages: MessageFilter.of(messageIds, nameOf) });
     this.#note.show(scene, excerpt);
   }
 }

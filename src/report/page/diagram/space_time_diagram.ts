@@ -36,12 +36,12 @@ import { statusText } from "./status_text.ts";
 import { Toolbar } from "./toolbar.ts";
 import { viewsTable } from "./views_table.ts";
 
-/** A movement is over after this time without change, in milliseconds. */
+/** A movement has ended once the window hasn't moved for this long. */
 const IDLE_MS = 150;
 
 class FrameLoop {
   readonly #paint: () => void;
-  #frame = 0;
+  #frameRequestId = 0;
   #movedAt = -Infinity;
   /** The timer that ends a movement, or 0. */
   #idleTimer = 0;
@@ -58,9 +58,9 @@ class FrameLoop {
   }
 
   request(): void {
-    if (this.#frame !== 0) return;
-    this.#frame = requestAnimationFrame(() => {
-      this.#frame = 0;
+    if (this.#frameRequestId !== 0) return;
+    this.#frameRequestId = requestAnimationFrame(() => {
+      this.#frameRequestId = 0;
       this.#paint();
     });
   }
@@ -107,17 +107,17 @@ export class SpaceTimeDiagram {
   readonly #footer = h("div");
   /** Null for a run in progress. */
   readonly #stepper: Stepper<OrderStep> | null;
-  readonly #frames = new FrameLoop(() => this.#paint());
+  readonly #frameLoop = new FrameLoop(() => this.#paint());
   readonly #onSelect: (event: number | null) => void;
   /** Reads the current scene on each call, because a run in progress grows. */
   readonly #hasMessages = (sender: number, first: number, last: number) =>
-    this.#shown?.scene.index.hasAny(sender, first, last) ?? true;
+    this.#shownRun?.scene.index.hasAny(sender, first, last) ?? true;
   #palette = readPalette();
-  #shown: ShownRun | null = null;
+  #shownRun: ShownRun | null = null;
   #cones: CausalCones | null = null;
-  #related = NO_EVENTS;
+  #relatedEvents = NO_EVENTS;
   #currentStep: OrderStep | null = null;
-  #hovered = NONE;
+  #hoveredEvent = NONE;
   #isOverviewStale = true;
 
   /**
@@ -128,20 +128,22 @@ export class SpaceTimeDiagram {
   constructor(onSelect: (event: number | null) => void, lanesHeight?: () => number) {
     this.#onSelect = onSelect;
     this.#stage = new Stage({
-      pan: (fraction) => this.#move((window) => window.pan(fraction)),
-      zoom: (factor, fraction) => this.#move((window) => window.zoom(factor, fraction)) ?? false,
-      tap: (event, text) => this.#tap(event, text),
+      pan: (fraction) => this.#moveWindow((window) => window.pan(fraction)),
+      zoom: (factor, fraction) =>
+        this.#moveWindow((window) => window.zoom(factor, fraction)) ?? false,
+      tap: (event, text) => this.#handleTap(event, text),
       hover: (event) => this.#hover(event),
-      press: (event) => this.#press(event),
-      describe: (event) => describeEvent(this.#shown!.scene, event),
+      press: (event) => this.#handleKey(event),
+      describe: (event) => describeEvent(this.#shownRun!.scene, event),
       resize: () => this.#repaintAll(),
     });
     this.#overview = new Overview(
       this.#stage.id,
-      (viewport) => this.#move((window) => window.setViewport(viewport)),
+      (viewport) => this.#moveWindow((window) => window.setViewport(viewport)),
     );
     this.#toolbar = new Toolbar({
-      setAxis: (kind) => this.#move((window) => window.setAxis(kind, this.#cones?.event ?? NONE)),
+      setAxis: (kind) =>
+        this.#moveWindow((window) => window.setAxis(kind, this.#cones?.event ?? NONE)),
       zoom: (factor) => this.#zoomAtSelected(factor),
       showAll: () => this.#showAll(),
       showViolation: (step) => this.#showViolation(step),
@@ -173,21 +175,21 @@ export class SpaceTimeDiagram {
     onThemeChange(() => this.#repaintAll());
   }
 
-  show(order: LoadedOrder, { grown = false }: ShowOptions = {}): void {
+  show(order: LoadedOrder, { grown: isUpdate = false }: ShowOptions = {}): void {
     if (order.events === null) return;
     const scene = createScene(order.report, order.events);
-    const before = this.#shown;
-    if (grown && before !== null) this.#grow(before, scene);
+    const previous = this.#shownRun;
+    if (isUpdate && previous !== null) this.#grow(previous, scene);
     else this.#load(scene);
     this.#updateDetails(scene);
-    this.#showTools();
+    this.#updateControls();
     this.#repaintAll();
   }
 
   /** Selects an event or clears the selection. `reveal` scrolls the event into view. */
   select(event: number | null, reveal = false): void {
-    if (this.#shown === null) return;
-    const { scene } = this.#shown;
+    if (this.#shownRun === null) return;
+    const { scene } = this.#shownRun;
     const isEvent = event !== null && event >= 0 && event < scene.index.length;
     if (isEvent && reveal) this.#reveal(event, "revealViolation");
     if ((isEvent ? event : null) === (this.#cones?.event ?? null)) return;
@@ -196,13 +198,13 @@ export class SpaceTimeDiagram {
     if (isEvent) {
       this.#stepper?.follow((cursor) => cursor.goTo(({ events }) => events.includes(event)));
     }
-    this.#frames.request();
+    this.#frameLoop.request();
   }
 
   /** Highlights the events that are related to an event. */
   #highlight({ index, violations }: Scene, event: number): void {
     this.#cones = event === NONE ? null : causalCones(index, event);
-    this.#related = event === NONE ? NO_EVENTS : relatedEvents(index, violations, event);
+    this.#relatedEvents = event === NONE ? NO_EVENTS : relatedEvents(index, violations, event);
   }
 
   #updateDetails(scene: Scene): void {
@@ -214,64 +216,67 @@ export class SpaceTimeDiagram {
 
   #load(scene: Scene): void {
     this.#highlight(scene, NONE);
-    this.#hovered = NONE;
+    this.#hoveredEvent = NONE;
     const run = this.#filter.reset(scene, this.#hasMessages);
     this.#stage.setLanes(run.scene, run.layout);
     const { opening } = scene;
     // Membership changes are best seen over the whole run, and their durations on the time axis.
-    const showsGroup = scene.opensAtViewChange && opening === null && this.#stepper !== null;
+    const showsViewChanges = scene.opensAtViewChange && opening === null && this.#stepper !== null;
     // Keep the user's choice of axis, so that runs can be compared.
-    const kind = this.#shown?.window.axis.kind ??
-      (showsGroup && scene.sharesClock ? "time" : undefined);
+    const kind = this.#shownRun?.window.axis.kind ??
+      (showsViewChanges && scene.sharesClock ? "time" : undefined);
     const window = new TimeWindow(run.scene, () => this.#stage.width, kind);
-    if (showsGroup) window.showAll();
-    this.#shown = { ...run, window };
+    if (showsViewChanges) window.showAll();
+    this.#shownRun = { ...run, window };
     this.#stepper?.show(
       orderSteps(run),
       opening !== null
         ? ({ events }) => events.includes(opening.event)
-        : showsGroup
+        : showsViewChanges
         ? ({ kind, flight, events }) => kind === "fault" && flight === null && events.length === 0
         : undefined,
     );
   }
 
   /** Updates the run with more events. */
-  #grow({ scene: before, window }: ShownRun, grown: Scene): void {
-    this.#hovered = NONE;
-    if (grown.names.length > before.names.length) this.#filter.extend(grown, this.#hasMessages);
-    const run = this.#filtered(grown);
+  #grow({ scene: previous, window }: ShownRun, newScene: Scene): void {
+    this.#hoveredEvent = NONE;
+    if (newScene.names.length > previous.names.length) {
+      this.#filter.extend(newScene, this.#hasMessages);
+    }
+    const run = this.#filterRun(newScene);
     const { scene } = run;
     window.grow(scene);
-    this.#shown = { ...run, window };
+    this.#shownRun = { ...run, window };
     if (this.#cones === null) return;
-    const process = before.index.columns.process[this.#cones.event]!;
-    const event = scene.index.lane(process)[before.index.rankOf[this.#cones.event]!];
+    const process = previous.index.columns.process[this.#cones.event]!;
+    const event = scene.index.lane(process)[previous.index.rankOf[this.#cones.event]!];
     this.#highlight(scene, event ?? NONE);
   }
 
   #applyFilter(): void {
-    if (this.#shown === null) return;
-    const { window, scene } = this.#shown;
-    this.#shown = { window, ...this.#filtered(scene) };
-    window.refilter(this.#shown.scene);
-    const first = firstOffscreenEvent(this.#frame(this.#shown));
-    if (first !== NONE) this.#move((window) => window.reveal(first));
-    this.#stepper?.replace(orderSteps(this.#shown));
+    if (this.#shownRun === null) return;
+    const { window, scene } = this.#shownRun;
+    this.#shownRun = { window, ...this.#filterRun(scene) };
+    window.refilter(this.#shownRun.scene);
+    const first = firstOffscreenEvent(this.#buildFrame(this.#shownRun));
+    if (first !== NONE) this.#moveWindow((window) => window.reveal(first));
+    this.#stepper?.replace(orderSteps(this.#shownRun));
     this.#repaintAll();
   }
 
-  #filtered(scene: Scene): FilteredRun {
+  #filterRun(scene: Scene): FilteredRun {
     const run = this.#filter.apply(scene);
     this.#stage.setLanes(run.scene, run.layout);
     return run;
   }
 
-  #showTools(): void {
-    if (this.#shown === null) return;
-    const { scene, window, held } = this.#shown;
+  #updateControls(): void {
+    if (this.#shownRun === null) return;
+    const { scene, window, held } = this.#shownRun;
     this.#toolbar.show(window.axis.kind, scene);
-    const goTo = (ms: number) => this.#move((window) => window.centre(window.axis.positionAt(ms)));
+    const goTo = (ms: number) =>
+      this.#moveWindow((window) => window.centre(window.axis.positionAt(ms)));
     this.#footer.replaceChildren(
       ...viewsTable(scene, goTo),
       diagramLegend(scene, held),
@@ -281,40 +286,40 @@ export class SpaceTimeDiagram {
 
   // --- window
 
-  #move<T>(action: (window: TimeWindow) => T): T | undefined {
-    if (this.#shown === null) return undefined;
-    const { scene, window } = this.#shown;
+  #moveWindow<T>(action: (window: TimeWindow) => T): T | undefined {
+    if (this.#shownRun === null) return undefined;
+    const { scene, window } = this.#shownRun;
     const { kind } = window.axis;
     const result = action(window);
     if (window.axis.kind !== kind) {
       this.#toolbar.show(window.axis.kind, scene);
       this.#repaintAll();
     }
-    this.#frames.move();
+    this.#frameLoop.move();
     return result;
   }
 
   #showAll(): void {
     this.#filter.endExcerpt();
-    this.#move((window) => window.showAll());
+    this.#moveWindow((window) => window.showAll());
   }
 
   /** Zooms by a button or key, keeping the selected event in place. */
   #zoomAtSelected(factor: number): void {
-    this.#move((window) => {
+    this.#moveWindow((window) => {
       const fraction = this.#cones === null ? NaN : window.fractionOf(this.#cones.event);
       window.zoom(factor, fraction > 0 && fraction < 1 ? fraction : 0.5);
     });
   }
 
   #reveal(event: number, action: "reveal" | "revealViolation"): void {
-    const { index, violations } = this.#shown!.scene;
-    const wanted = action === "reveal"
+    const { index, violations } = this.#shownRun!.scene;
+    const neededEvents = action === "reveal"
       ? [event]
       : [event, ...violationsAt(violations, event).flat()];
-    this.#filter.ensureVisible(this.#shown!, wanted);
-    this.#move((window) => window[action](event));
-    this.#stage.scrollToLane(this.#shown!.layout.shown.indexOf(index.columns.process[event]!));
+    this.#filter.ensureVisible(this.#shownRun!, neededEvents);
+    this.#moveWindow((window) => window[action](event));
+    this.#stage.scrollToLane(this.#shownRun!.layout.shown.indexOf(index.columns.process[event]!));
   }
 
   /**
@@ -322,8 +327,8 @@ export class SpaceTimeDiagram {
    * described below the diagram or, if that is out of view, searches from the window's edge.
    */
   #showViolation(step: 1 | -1): void {
-    if (this.#shown === null) return;
-    const { scene: { violations, opening }, window } = this.#shown;
+    if (this.#shownRun === null) return;
+    const { scene: { violations, opening }, window } = this.#shownRun;
     const fraction = opening === null ? NaN : window.fractionOf(opening.event);
     if (this.#cones === null && fraction > 0 && fraction < 1) {
       return this.#moveSelection(opening!.event, "revealViolation");
@@ -338,11 +343,11 @@ export class SpaceTimeDiagram {
   /** Marks the current step. If the user moved there, reveals it and clears the selection. */
   #markStep(step: OrderStep | null, isUserAction: boolean): void {
     this.#currentStep = step;
-    this.#frames.request();
+    this.#frameLoop.request();
     if (step === null || !isUserAction) return;
     if (this.#cones !== null) this.#selectAndNotify(NONE);
     const event = step.events.at(-1);
-    this.#move((window) => {
+    this.#moveWindow((window) => {
       if (event !== undefined) return window.reveal(event);
       const { start, end } = window.viewport;
       const position = stepPosition(step, window.axis);
@@ -358,51 +363,51 @@ export class SpaceTimeDiagram {
   }
 
   /** Selects the tapped event and keeps it hovered. If there is no event, shows `text` instead. */
-  #tap(event: number, text: string | null): void {
-    if (this.#hovered !== NONE) this.#hover(event);
+  #handleTap(event: number, text: string | null): void {
+    if (this.#hoveredEvent !== NONE) this.#hover(event);
     this.#selectAndNotify(event);
-    if (this.#shown === null) return;
+    if (this.#shownRun === null) return;
     if (event === NONE) {
-      this.#updateDetails(this.#shown.scene);
+      this.#updateDetails(this.#shownRun.scene);
       if (text !== null) this.#details.textContent = `${text}.`;
       return;
     }
-    const { layout, scene: { index } } = this.#shown;
+    const { layout, scene: { index } } = this.#shownRun;
     this.#stage.uncoverLane(layout.shown.indexOf(index.columns.process[event]!), this.#details);
   }
 
   #hover(event: number): void {
-    if (event === this.#hovered) return;
-    this.#hovered = event;
-    this.#frames.request();
+    if (event === this.#hoveredEvent) return;
+    this.#hoveredEvent = event;
+    this.#frameLoop.request();
   }
 
-  #press(event: KeyboardEvent): void {
-    if (this.#shown === null) return;
+  #handleKey(event: KeyboardEvent): void {
+    if (this.#shownRun === null) return;
     const command = readKey(event, this.#cones !== null);
     if (command === null) return;
     event.preventDefault();
-    this.#execute(command, this.#shown);
+    this.#execute(command, this.#shownRun);
   }
 
-  #execute(command: KeyCommand, shown: ShownRun): void {
-    const { scene: { index }, layout } = shown;
+  #execute(command: KeyCommand, shownRun: ShownRun): void {
+    const { scene: { index }, layout } = shownRun;
     const current = this.#cones?.event ?? NONE;
     switch (command.action) {
       case "pan":
-        return this.#move((window) => window.pan(command.fraction));
+        return this.#moveWindow((window) => window.pan(command.fraction));
       case "zoom":
         return this.#zoomAtSelected(command.factor);
       case "goto":
-        return this.#move((window) => window.goTo(command.end));
+        return this.#moveWindow((window) => window.goTo(command.end));
       case "step":
         return this.#moveSelection(
-          nextInLane(index, current, command.by, (event) => isEventShown(shown, event)),
+          nextInLane(index, current, command.by, (event) => isEventShown(shownRun, event)),
         );
       case "cross":
         return this.#moveSelection(nextOfMessage(index, current, command.by, layout.shown));
       case "pick":
-        return this.#moveSelection(this.#stage.nearestToMiddle(this.#frame(this.#shown!)));
+        return this.#moveSelection(this.#stage.nearestToMiddle(this.#buildFrame(this.#shownRun!)));
       case "clear":
         return this.#selectAndNotify(NONE);
     }
@@ -420,10 +425,10 @@ export class SpaceTimeDiagram {
   #repaintAll(): void {
     this.#palette = readPalette();
     this.#isOverviewStale = true;
-    this.#frames.request();
+    this.#frameLoop.request();
   }
 
-  #frame({ scene, window, layout, isShown, held }: ShownRun): Frame {
+  #buildFrame({ scene, window, layout, isShown, held }: ShownRun): Frame {
     const viewport: Viewport = window.viewport;
     const frame = {
       scene,
@@ -436,18 +441,18 @@ export class SpaceTimeDiagram {
       palette: this.#palette,
       width: this.#stage.width,
       cones: this.#cones,
-      related: this.#related,
+      related: this.#relatedEvents,
       currentStep: this.#currentStep,
-      isMoving: this.#frames.isMoving,
-      hovered: this.#hovered,
+      isMoving: this.#frameLoop.isMoving,
+      hovered: this.#hoveredEvent,
     };
     return { ...frame, bars: layOutBars(frame) };
   }
 
   #paint(): void {
-    if (this.#shown === null) return;
-    const { scene, layout, window } = this.#shown;
-    const frame = this.#frame(this.#shown);
+    if (this.#shownRun === null) return;
+    const { scene, layout, window } = this.#shownRun;
+    const frame = this.#buildFrame(this.#shownRun);
     const contents = this.#stage.paint(frame);
     this.#stage.label = diagramLabel(scene, layout.shown);
     const text = statusText(frame, { ...contents, ...this.#filter.current });

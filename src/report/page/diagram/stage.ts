@@ -1,4 +1,4 @@
-/** The stage of the diagram: lane names, plot and tooltip. */
+/** The drawing area of the diagram: lane names, plot and tooltip. */
 
 import { NONE } from "../../model/event_index.ts";
 import { nextInStack } from "../../model/event_navigation.ts";
@@ -23,7 +23,7 @@ import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
 const TWO_LINES_PX = 34;
 
 /** The number at the end of a name, which is kept even if the name is truncated. */
-const NUMBER = / \(\d+\)$/;
+const NUMBER_SUFFIX = / \(\d+\)$/;
 
 /** Fills a list with the names of the visible lanes. */
 function showLaneNames(list: HTMLElement, scene: Scene, layout: LaneLayout): void {
@@ -37,31 +37,31 @@ function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number
   const name = scene.names[process]!;
   const faults = scene.report.trace?.faults ?? [];
   const hasCrashed = faults.some((fault) => fault.kind === "crash" && fault.process === process);
-  const end = hasCrashed ? "crashed" : scene.group?.exitReason(process) ?? null;
-  const number = NUMBER.exec(name)?.[0].trim();
-  const remark = !hasLog
+  const exitReason = hasCrashed ? "crashed" : scene.group?.exitReason(process) ?? null;
+  const number = NUMBER_SUFFIX.exec(name)?.[0].trim();
+  const subtitle = !hasLog
     ? "no log"
     : hasHoles
     ? "log damaged"
-    : end !== null
-    ? end
+    : exitReason !== null
+    ? exitReason
     : !isComplete
     ? "incomplete"
     : region;
   const item = h(
     "li",
     {
-      title: [name, `process ${process}`, region, remark === region ? null : remark]
+      title: [name, `process ${process}`, region, subtitle === region ? null : subtitle]
         .filter(Boolean).join(", "),
     },
     h("span", { class: "diagram-chip" }),
     h(
       "span",
       { class: "diagram-label" },
-      h("span", { class: "diagram-name" }, name.replace(NUMBER, "")),
+      h("span", { class: "diagram-name" }, name.replace(NUMBER_SUFFIX, "")),
       number === undefined ? null : h("span", {}, number),
     ),
-    remark !== null && gap >= TWO_LINES_PX ? h("small", {}, remark) : null,
+    subtitle !== null && gap >= TWO_LINES_PX ? h("small", {}, subtitle) : null,
   );
   item.style.top = `${yOf[process]}px`;
   item.style.setProperty("--chip", `var(--s${process % 8})`);
@@ -69,14 +69,14 @@ function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number
 }
 
 /** How far the content of a lane extends below its name, in pixels. */
-const LANE_PX = 30;
+const LANE_EXTENT_PX = 30;
 
 /** Receives input on the stage. Fractions are relative to the plot's width. */
 export interface StageListener {
   pan(fraction: number): void;
   /** Returns whether anything changed. */
   zoom(factor: number, fraction: number): boolean;
-  /** `event` is -1 if the tap hit none. `text` then describes any view marker that it hit. */
+  /** `event` is -1 if the tap hit no event; `text` then describes the view marker hit, if any. */
   tap(event: number, text: string | null): void;
   hover(event: number): void;
   press(event: KeyboardEvent): void;
@@ -90,12 +90,12 @@ export class Stage {
   readonly #canvas = h("canvas");
   readonly #names = h("ol", { class: "diagram-names" });
   readonly #plot: HTMLElement;
-  readonly #tip = h("div", { class: "diagram-tip", hidden: true, "aria-hidden": "true" });
+  readonly #tooltip = h("div", { class: "diagram-tip", hidden: true, "aria-hidden": "true" });
   readonly #listener: StageListener;
   #width = 0;
-  #painted: { frame: Frame; lines: PaintedLines } | null = null;
+  #lastPainted: { frame: Frame; lines: PaintedLines } | null = null;
   /** The tooltip for a view marker under the pointer. */
-  #markerTip: { readonly text: string; readonly x: number; readonly y: number } | null = null;
+  #markerTooltip: { readonly text: string; readonly x: number; readonly y: number } | null = null;
 
   constructor(listener: StageListener) {
     this.#listener = listener;
@@ -110,17 +110,17 @@ export class Stage {
         onkeydown: (event) => listener.press(event as KeyboardEvent),
       },
       this.#canvas,
-      this.#tip,
+      this.#tooltip,
     );
     this.element = h("div", { class: "diagram-stage" }, this.#names, this.#plot);
     listenToGestures(this.#plot, {
       pan: (dx) => listener.pan(-dx / this.width),
       zoom: (factor, x) => listener.zoom(factor, x / this.width),
       tap: (x, y) =>
-        listener.tap(nextInStack(this.#eventsAt(x, y), this.#selected), this.#textAt(x, y)),
+        listener.tap(nextInStack(this.#eventsAt(x, y), this.#selectedEvent), this.#textAt(x, y)),
       hover: (at) => this.#hover(at),
     });
-    new ResizeObserver(() => this.#measure()).observe(this.#plot);
+    new ResizeObserver(() => this.#updateWidth()).observe(this.#plot);
   }
 
   /** The plot's width in pixels, estimated until the plot is in the document. */
@@ -147,18 +147,18 @@ export class Stage {
   }
 
   /** Scrolls the page until a lane isn't covered by an element at the bottom of the screen. */
-  uncoverLane(lane: number, cover: HTMLElement): void {
+  uncoverLane(lane: number, overlay: HTMLElement): void {
     const name = this.#names.children[lane];
     if (name === undefined) return;
-    const below = name.getBoundingClientRect().bottom + LANE_PX;
-    scrollBy(0, Math.max(0, below - cover.getBoundingClientRect().top));
+    const laneBottom = name.getBoundingClientRect().bottom + LANE_EXTENT_PX;
+    scrollBy(0, Math.max(0, laneBottom - overlay.getBoundingClientRect().top));
   }
 
   /** Paints a frame, and returns the events and lines that it contained. */
   paint(frame: Frame): { visible: VisibleEvents; painted: PaintedLines } {
     const visible = visibleEvents(frame);
-    const painted = visibleLines(frame);
-    this.#painted = { frame, lines: painted };
+    const paintedLines = visibleLines(frame);
+    this.#lastPainted = { frame, lines: paintedLines };
     const context = context2d(this.#canvas, frame.width, frame.layout.height);
     if (context !== null) {
       paintAxis(context, frame);
@@ -168,52 +168,52 @@ export class Stage {
       if (frame.group === null) paintLanes(context, frame);
       else paintLaneSegments(context, frame);
       paintHoldBacks(context, frame);
-      paintMessages(context, frame, painted);
+      paintMessages(context, frame, paintedLines);
       const labels = placeLabels(context, frame, visible);
-      const labelled = labels.filter(({ isShifted }) => !isShifted).map(({ event }) => event);
+      const labelledEvents = labels.filter(({ isShifted }) => !isShifted).map(({ event }) => event);
       paintViewStarts(context, frame);
-      paintMarks(context, frame, visible, new Set(labelled));
+      paintMarks(context, frame, visible, new Set(labelledEvents));
       paintLabels(context, frame, labels);
       paintRings(context, frame);
       paintCurrentStep(context, frame);
     }
-    this.#positionTip(frame);
-    return { visible, painted };
+    this.#positionTooltip(frame);
+    return { visible, painted: paintedLines };
   }
 
   /** Returns the visible event nearest to the middle of the plot, or -1. */
   nearestToMiddle(frame: Frame): number {
     const { axis: { positions }, viewport: { start, end } } = frame;
     const middle = (start + end) / 2;
-    let best = NONE;
+    let nearestEvent = NONE;
     for (const e of visibleEvents(frame).events) {
-      const isNearer = best === NONE ||
-        Math.abs(positions[e]! - middle) < Math.abs(positions[best]! - middle);
-      if (isNearer) best = e;
+      const isNearer = nearestEvent === NONE ||
+        Math.abs(positions[e]! - middle) < Math.abs(positions[nearestEvent]! - middle);
+      if (isNearer) nearestEvent = e;
     }
-    return best;
+    return nearestEvent;
   }
 
-  #measure(): void {
+  #updateWidth(): void {
     const { clientWidth } = this.#plot;
     if (clientWidth === 0 || clientWidth === this.#width) return;
     this.#width = clientWidth;
     this.#listener.resize();
   }
 
-  get #selected(): number {
-    return this.#painted?.frame.cones?.event ?? NONE;
+  get #selectedEvent(): number {
+    return this.#lastPainted?.frame.cones?.event ?? NONE;
   }
 
   #eventsAt(x: number, y: number): number[] {
-    if (this.#painted === null) return [];
-    const { frame, lines } = this.#painted;
+    if (this.#lastPainted === null) return [];
+    const { frame, lines } = this.#lastPainted;
     return eventsAt(frame, lines.lines, x, y);
   }
 
   /** Describes the view marker at a point, if any. */
   #textAt(x: number, y: number): string | null {
-    return this.#painted === null ? null : describeGroupAt(this.#painted.frame, x, y);
+    return this.#lastPainted === null ? null : describeGroupAt(this.#lastPainted.frame, x, y);
   }
 
   /**
@@ -222,24 +222,24 @@ export class Stage {
    */
   #hover(at: { readonly x: number; readonly y: number } | null): void {
     const events = at === null ? [] : this.#eventsAt(at.x, at.y);
-    const event = events.includes(this.#selected) ? this.#selected : events[0] ?? NONE;
+    const event = events.includes(this.#selectedEvent) ? this.#selectedEvent : events[0] ?? NONE;
     const text = at === null || event !== NONE ? null : this.#textAt(at.x, at.y);
-    this.#markerTip = text === null ? null : { text, x: at!.x, y: at!.y };
+    this.#markerTooltip = text === null ? null : { text, x: at!.x, y: at!.y };
     this.#plot.classList.toggle("pointing", event !== NONE || text !== null);
     this.#listener.hover(event);
-    if (this.#painted !== null) this.#positionTip(this.#painted.frame);
+    if (this.#lastPainted !== null) this.#positionTooltip(this.#lastPainted.frame);
   }
 
-  #positionTip(frame: Frame): void {
+  #positionTooltip(frame: Frame): void {
     const { hovered, width } = frame;
-    const point = this.#markerTip ??
+    const point = this.#markerTooltip ??
       (hovered === NONE || !isEventShown(frame, hovered) ? null : eventPoint(frame, hovered));
-    this.#tip.hidden = point === null;
+    this.#tooltip.hidden = point === null;
     if (point === null) return;
-    this.#tip.textContent = this.#markerTip?.text ?? this.#listener.describe(hovered);
+    this.#tooltip.textContent = this.#markerTooltip?.text ?? this.#listener.describe(hovered);
     const isLeft = point.x > width / 2;
-    this.#tip.style.left = isLeft ? "auto" : `${point.x + 14}px`;
-    this.#tip.style.right = isLeft ? `${width - point.x + 14}px` : "auto";
-    this.#tip.style.top = `${point.y + 12}px`;
+    this.#tooltip.style.left = isLeft ? "auto" : `${point.x + 14}px`;
+    this.#tooltip.style.right = isLeft ? `${width - point.x + 14}px` : "auto";
+    this.#tooltip.style.top = `${point.y + 12}px`;
   }
 }

@@ -19,7 +19,7 @@ export interface FrameContents {
 /** Describes a frame, in sentences. */
 export function statusText(
   frame: Frame,
-  { visible, painted, filter, isExcerpt }: FrameContents,
+  { visible, painted: paintedLines, filter, isExcerpt }: FrameContents,
 ): string {
   return [
     describeClocks(frame),
@@ -29,8 +29,8 @@ export function statusText(
     isDense(frame, visible)
       ? "The height of the bars shows how many events there are; zoom in to see each one."
       : "",
-    painted.stride > 1
-      ? `Only one in ${painted.stride} messages has its lines drawn; zoom in to see all.`
+    paintedLines.stride > 1
+      ? `Only one in ${paintedLines.stride} messages has its lines drawn; zoom in to see all.`
       : "",
     describeQueues(frame),
     describeTrace(frame),
@@ -49,7 +49,7 @@ function describeEvents(
   isExcerpt: boolean,
 ): string {
   const total = report.log?.total ?? index.length;
-  const before = report.log?.first ?? 0;
+  const firstIndex = report.log?.first ?? 0;
   const { inWindow, first, last } = visible;
   if (isExcerpt) {
     return `${formatInteger(visible.events.length)} of ${formatInteger(total)} events shown.`;
@@ -58,7 +58,9 @@ function describeEvents(
   if (inWindow !== last - first + 1) {
     return `${formatInteger(inWindow)} of ${formatInteger(total)} events shown.`;
   }
-  return `Events ${formatInteger(before + first + 1)} to ${formatInteger(before + last + 1)} of ` +
+  return `Events ${formatInteger(firstIndex + first + 1)} to ${
+    formatInteger(firstIndex + last + 1)
+  } of ` +
     `${formatInteger(total)} shown.`;
 }
 

@@ -16,26 +16,25 @@ const AXES: readonly (readonly [kind: AxisKind, text: string])[] = [
   ["time", "Real time"],
 ];
 
-/** The tooltip of the violation buttons. */
-const EXAMPLES_TIP = "One example of each violated property; there may be more violations";
+const EXAMPLES_TOOLTIP = "One example of each violated property; there may be more violations";
 
 export class Toolbar {
   readonly element: HTMLElement;
-  readonly #axes: ReadonlyMap<AxisKind, HTMLButtonElement>;
-  readonly #violations: HTMLElement;
+  readonly #axisButtons: ReadonlyMap<AxisKind, HTMLButtonElement>;
+  readonly #violationButtons: HTMLElement;
 
   constructor(listener: ToolbarListener) {
     const button = (text: string, label: string, onclick: () => void) =>
       h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
-    this.#axes = new Map(AXES.map(([kind, text]) => [
+    this.#axisButtons = new Map(AXES.map(([kind, text]) => [
       kind,
       h("button", { type: "button", onclick: () => listener.setAxis(kind) }, text),
     ]));
-    this.#violations = h(
+    this.#violationButtons = h(
       "span",
       { class: "diagram-group", role: "group", "aria-label": "Examples of violations" },
       button("◀", "Show the previous example of a violation", () => listener.showViolation(-1)),
-      h("span", { class: "alarm", title: EXAMPLES_TIP }, "✗ examples"),
+      h("span", { class: "alarm", title: EXAMPLES_TOOLTIP }, "✗ examples"),
       button("▶", "Show the next example of a violation", () => listener.showViolation(1)),
     );
     this.element = h(
@@ -44,7 +43,7 @@ export class Toolbar {
       h(
         "span",
         { class: "diagram-group joined", role: "group", "aria-label": "Time axis" },
-        ...this.#axes.values(),
+        ...this.#axisButtons.values(),
       ),
       h(
         "span",
@@ -53,14 +52,14 @@ export class Toolbar {
         button("+", "Zoom in", () => listener.zoom(0.5)),
         button("Whole run", "Show the whole run", () => listener.showAll()),
       ),
-      this.#violations,
+      this.#violationButtons,
     );
   }
 
   /** Updates the buttons for an axis and a run. */
   show(axis: AxisKind, { axes, sharesClock, violations }: Scene): void {
     for (const [kind, text] of AXES) {
-      const button = this.#axes.get(kind)!;
+      const button = this.#axisButtons.get(kind)!;
       button.setAttribute("aria-pressed", String(kind === axis));
       if (kind === "time") {
         button.disabled = axes.time === null;
@@ -72,6 +71,6 @@ export class Toolbar {
           : "The processes' clocks may not agree";
       }
     }
-    this.#violations.hidden = violations.length === 0;
+    this.#violationButtons.hidden = violations.length === 0;
   }
 }

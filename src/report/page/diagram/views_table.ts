@@ -16,7 +16,7 @@ const HEADER = ["view", "installed at", "members", "change", "longest stall", "d
 export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void): HTMLElement[] {
   const { views } = report;
   if (views === undefined) return [];
-  const row = (view: ReportedView, i: number) => {
+  const createRow = (view: ReportedView, i: number) => {
     const at = Math.min(...view.starts.map((start) => start.at));
     const changes = describeChanges(view, views, names);
     const cost = i === 0 ? null : viewCost(view);
@@ -53,7 +53,7 @@ export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void)
       {},
       h("caption", {}, "Views of the group"),
       h("thead", {}, h("tr", {}, ...HEADER.map((name) => h("th", { scope: "col" }, name)))),
-      h("tbody", {}, ...views.map(row)),
+      h("tbody", {}, ...views.map(createRow)),
     ),
   )];
 }

@@ -15,7 +15,7 @@ const TITLES: Readonly<Record<LatencyKind, string>> = {
 };
 
 /** Names the processes that must have delivered a message for it to have a latency. */
-function requiredReceivers(lines: readonly Line[], kind: LatencyKind): string {
+function describeRequiredReceivers(lines: readonly Curve[], kind: LatencyKind): string {
   if (kind === "own") return "their senders";
   const hasChanges = lines.some(({ report }) => report.views !== undefined);
   return hasChanges ? "all surviving members" : "all processes";
@@ -28,20 +28,20 @@ const TABLE_PERCENTILES = [5, 25, 50, 75, 95, 99, 100];
  * If the slowest median is this many times the fastest, short times would vanish on a linear
  * axis.
  */
-const LINEAR_MAX = 40;
+const MAX_LINEAR_RATIO = 40;
 /** A decade at least this wide, in pixels, has room for three tick labels. */
 const DECADE_PX = 160;
 /** A line is this many pixels wider for each coinciding line on top of it. */
 const EXTRA_WIDTH_PX = 2.6;
 /** The lowest value on a logarithmic axis, in milliseconds. */
-const LOG_MIN = 0.01;
+const MIN_LOG_MS = 0.01;
 
 /** Creates the chart; null if this latency wasn't measured. */
 export function distributionChart(
-  orders: readonly NamedOrder[],
+  runs: readonly NamedOrder[],
   kind: LatencyKind,
 ): Chart | null {
-  const lines = orders.flatMap((order) => {
+  const lines = runs.flatMap((order) => {
     const { latency, event } = order.report;
     const quantiles = latency?.[kind] ?? null;
     if (quantiles === null) return [];
@@ -50,29 +50,33 @@ export function distributionChart(
   });
   if (lines.length === 0) return null;
   const floors = kind === "own" ? [] : latencyFloors(lines);
-  const median = ({ name, quantiles }: Line) => `${name} ${formatMs(quantiles[50])}`;
+  const describeMedian = ({ name, quantiles }: Curve) => `${name} ${formatMs(quantiles[50])}`;
   return createChart({
     title: TITLES[kind],
-    description: `Median latency: ${lines.map(median).join(", ")}.${
+    description: `Median latency: ${lines.map(describeMedian).join(", ")}.${
       floors.map((floor) => ` Dotted line: ${floorLabel(floor)}.`).join("")
     }${describeUncounted(lines, kind).map((text) => ` ${text}`).join("")}`,
     draw: (width) => draw(lines, floors, width, kind),
     above: h(
       "div",
       {},
-      legend(lines),
-      floors.length === 0 ? null : floorNote(),
-      remarks(lines, kind),
+      createLegend(lines),
+      floors.length === 0 ? null : createFloorNote(),
+      createNotes(lines, kind),
     ),
-    table: () => table(lines, floors, TITLES[kind]),
+    table: () => createTable(lines, floors, TITLES[kind]),
   });
 }
 
-function table(lines: readonly Line[], floors: readonly number[], title: string): HTMLElement {
+function createTable(
+  lines: readonly Curve[],
+  floors: readonly number[],
+  title: string,
+): HTMLElement {
   return dataTable(title, ["", "messages", ...TABLE_PERCENTILES.map((percent) => `${percent} %`)], [
-    ...lines.map(({ name, quantiles, count, all }) => [
+    ...lines.map(({ name, quantiles, count, all: total }) => [
       name,
-      count < all ? `${formatCount(count)} of ${formatCount(all)}` : formatCount(count),
+      count < total ? `${formatCount(count)} of ${formatCount(total)}` : formatCount(count),
       ...TABLE_PERCENTILES.map((percent) => formatMs(quantiles[percent])),
     ]),
     ...floors.map((floor) => [floorLabel(floor)]),
@@ -80,7 +84,7 @@ function table(lines: readonly Line[], floors: readonly number[], title: string)
 }
 
 /** The curve of a run. */
-interface Line extends NamedOrder {
+interface Curve extends NamedOrder {
   readonly quantiles: readonly number[];
   /** The number of messages with a latency, and the number that were multicast. */
   readonly count: number;
@@ -88,13 +92,13 @@ interface Line extends NamedOrder {
 }
 
 function draw(
-  lines: readonly Line[],
+  lines: readonly Curve[],
   floors: readonly number[],
   width: number,
   kind: LatencyKind,
 ): Element {
-  const isPart = lines.some(({ count, all }) => count < all);
-  const isLog = needsLog(lines);
+  const isPartial = lines.some(({ count, all: total }) => count < total);
+  const isLog = needsLogScale(lines);
   const groups = coincidingLines(lines);
   return Plot.plot({
     width,
@@ -114,23 +118,25 @@ function draw(
           tickFormat: logTickFormat(lines, width),
         }
         : {
-          domain: [0, Math.max(slowest(lines), ...floors)],
+          domain: [0, Math.max(maxLatencyMs(lines), ...floors)],
           nice: true,
           ticks: width / 80,
         }),
     },
     y: {
-      label: `% of messages${isPart ? ` delivered by ${requiredReceivers(lines, kind)}` : ""}`,
+      label: `% of messages${
+        isPartial ? ` delivered by ${describeRequiredReceivers(lines, kind)}` : ""
+      }`,
       domain: [0, 100],
       ticks: 5,
       grid: true,
     },
     marks: [
       Plot.ruleY([0], { stroke: "var(--line)" }),
-      ...floors.flatMap((floor) => floorMarks(floor, floor / slowest(lines), width)),
+      ...floors.flatMap((floor) => floorMarks(floor, floor / maxLatencyMs(lines), width)),
       ...lines.map((line, i) =>
         Plot.line(
-          line.quantiles.map((ms, percent) => [isLog ? Math.max(ms, LOG_MIN) : ms, percent]),
+          line.quantiles.map((ms, percent) => [isLog ? Math.max(ms, MIN_LOG_MS) : ms, percent]),
           {
             stroke: line.color,
             strokeWidth: 2.2 + EXTRA_WIDTH_PX * countAbove(groups, i),
@@ -143,45 +149,49 @@ function draw(
 }
 
 /** Returns the groups of coinciding lines, as indices. */
-function coincidingLines(lines: readonly Line[]): number[][] {
-  if (!needsLog(lines)) {
-    return findCoinciding(lines.map(({ quantiles }) => quantiles), slowest(lines));
+function coincidingLines(lines: readonly Curve[]): number[][] {
+  if (!needsLogScale(lines)) {
+    return findCoinciding(lines.map(({ quantiles }) => quantiles), maxLatencyMs(lines));
   }
   const curves = lines.map(({ quantiles }) =>
-    quantiles.map((ms) => Math.log(Math.max(ms, LOG_MIN)))
+    quantiles.map((ms) => Math.log(Math.max(ms, MIN_LOG_MS)))
   );
   const min = Math.min(...curves.map(([first]) => first!));
-  return findCoinciding(curves, Math.log(slowest(lines)) - min);
+  return findCoinciding(curves, Math.log(maxLatencyMs(lines)) - min);
 }
 
 /** Counts the coinciding lines that are drawn on top of a line. */
 function countAbove(groups: readonly (readonly number[])[], line: number): number {
   const group = groups.find((members) => members.includes(line)) ?? [];
-  return group.filter((other) => other > line).length;
+  return group.filter((member) => member > line).length;
 }
 
 /** Returns notes on how to read the chart. */
-function remarks(lines: readonly Line[], kind: LatencyKind): HTMLElement | null {
-  const isClamped = needsLog(lines) && lines.some(({ quantiles }) => quantiles[0]! < LOG_MIN);
+function createNotes(lines: readonly Curve[], kind: LatencyKind): HTMLElement | null {
+  const isClamped = needsLogScale(lines) &&
+    lines.some(({ quantiles }) => quantiles[0]! < MIN_LOG_MS);
   const notes = [
     ...describeUncounted(lines, kind),
     ...coincidingLines(lines).map((group) =>
       `${joinWithAnd(group.map((i) => lines[i]!.name))} coincide: the wider lines are underneath.`
     ),
-    ...(isClamped ? [`Times below ${LOG_MIN} ms are drawn at ≤ ${LOG_MIN}.`] : []),
+    ...(isClamped ? [`Times below ${MIN_LOG_MS} ms are drawn at ≤ ${MIN_LOG_MS}.`] : []),
   ];
   return notes.length === 0 ? null : h("p", { class: "muted legend" }, notes.join(" "));
 }
 
 /**
- * Says how many messages have no latency, so that an order that loses messages doesn't look fast.
+ * Describes how many messages have no latency, so that an order that loses messages doesn't look
+ * fast.
  */
-function describeUncounted(lines: readonly Line[], kind: LatencyKind): string[] {
-  const counts = lines.filter(({ count, all }) => count < all)
-    .map(({ name, count, all }) => `${formatCount(count)} of ${formatCount(all)} with ${name}`);
+function describeUncounted(lines: readonly Curve[], kind: LatencyKind): string[] {
+  const counts = lines.filter(({ count, all: total }) => count < total)
+    .map(({ name, count, all: total }) =>
+      `${formatCount(count)} of ${formatCount(total)} with ${name}`
+    );
   if (counts.length === 0) return [];
   return [
-    `Only messages delivered by ${requiredReceivers(lines, kind)} are counted: ${
+    `Only messages delivered by ${describeRequiredReceivers(lines, kind)} are counted: ${
       counts.join(", ")
     }.`,
   ];
@@ -196,24 +206,28 @@ function joinWithAnd(names: readonly string[]): string {
  * Labels the ticks of a logarithmic axis: powers of ten and, if there is room, their multiples by 2
  * and 5.
  */
-function logTickFormat(lines: readonly Line[], width: number): (ms: number) => string {
-  const min = Math.min(...lines.map(({ quantiles }) => Math.max(quantiles[0]!, LOG_MIN)));
-  const decades = Math.max(1, Math.log10(slowest(lines) / min));
+function logTickFormat(lines: readonly Curve[], width: number): (ms: number) => string {
+  const min = Math.min(...lines.map(({ quantiles }) => Math.max(quantiles[0]!, MIN_LOG_MS)));
+  const decades = Math.max(1, Math.log10(maxLatencyMs(lines) / min));
   const labelledDigits = width / decades > DECADE_PX ? ["1", "2", "5"] : ["1"];
   return (ms) => {
     if (!labelledDigits.includes(ms.toExponential()[0]!)) return "";
     const text = String(Number(ms.toPrecision(1)));
-    return ms < LOG_MIN * 1.01 ? `≤ ${text}` : text;
+    return ms < MIN_LOG_MS * 1.01 ? `≤ ${text}` : text;
   };
 }
 
-/** @param fraction The horizontal position, as a fraction of the plot's width. */
+/**
+ * Returns the dotted line and label of a latency lower bound.
+ *
+ * @param fraction The horizontal position, as a fraction of the plot's width.
+ */
 function floorMarks(floor: number, fraction: number, width: number): Plot.Markish[] {
-  const short = width < 520;
+  const isNarrow = width < 520;
   return [
     Plot.ruleX([floor], { stroke: "var(--fg)", strokeWidth: 1.5, strokeDasharray: "3 3" }),
     Plot.text([[floor, 100]], {
-      text: () => short ? "all acknowledgements" : floorLabel(floor),
+      text: () => isNarrow ? "all acknowledgements" : floorLabel(floor),
       dy: -14,
       textAnchor: fraction < 0.3 ? "start" : fraction > 0.7 ? "end" : "middle",
       fill: "var(--fg)",
@@ -221,15 +235,15 @@ function floorMarks(floor: number, fraction: number, width: number): Plot.Markis
   ];
 }
 
-function slowest(lines: readonly Line[]): number {
-  return Math.max(LOG_MIN, ...lines.map(({ quantiles }) => quantiles.at(-1)!));
+function maxLatencyMs(lines: readonly Curve[]): number {
+  return Math.max(MIN_LOG_MS, ...lines.map(({ quantiles }) => quantiles.at(-1)!));
 }
 
 /**
  * Returns the earliest time by which all processes can have all acknowledgements, for the runs
  * where it is known.
  */
-function latencyFloors(lines: readonly Line[]): number[] {
+function latencyFloors(lines: readonly Curve[]): number[] {
   return [...new Set(lines.flatMap(({ report }) => report.latency?.floorMs ?? []))];
 }
 
@@ -237,31 +251,31 @@ function floorLabel(floor: number): string {
   return `all acknowledgements received: ${formatMs(floor)}`;
 }
 
-function floorNote(): HTMLElement {
+function createFloorNote(): HTMLElement {
   return h(
     "p",
     { class: "muted legend" },
-    "Dotted: earliest time by which everyone can have everyone's acknowledgement of a message from " +
-      "the farthest sender. An order that waits for this, as lamport does, can't deliver such a " +
-      "message sooner; one that doesn't wait can.",
+    "Dotted: earliest time by which every process can have all acknowledgements of a message " +
+      "from the farthest sender. An order that waits for them, such as lamport, can't deliver that " +
+      "message sooner.",
   );
 }
 
-function needsLog(lines: readonly Line[]): boolean {
-  const medians = lines.map(({ quantiles }) => Math.max(quantiles[50]!, LOG_MIN));
-  return Math.max(...medians) / Math.min(...medians) > LINEAR_MAX;
+function needsLogScale(lines: readonly Curve[]): boolean {
+  const medians = lines.map(({ quantiles }) => Math.max(quantiles[50]!, MIN_LOG_MS));
+  return Math.max(...medians) / Math.min(...medians) > MAX_LINEAR_RATIO;
 }
 
-function legend(lines: readonly Line[]): HTMLElement {
+function createLegend(lines: readonly Curve[]): HTMLElement {
   return h(
     "ul",
     { class: "keys", "aria-hidden": "true" },
-    ...lines.map(({ name, color, dashes }) => h("li", {}, stroke(color, dashes), name)),
+    ...lines.map(({ name, color, dashes }) => h("li", {}, createLineSample(color, dashes), name)),
   );
 }
 
 /** Draws a line sample for the legend. */
-function stroke(color: string, dashes: string): Node {
+function createLineSample(color: string, dashes: string): Node {
   const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
   const line = document.createElementNS("http://www.w3.org/2000/svg", "line");
   for (const [name, value] of [["width", "34"], ["height", "10"], ["class", "stroke"]] as const) {

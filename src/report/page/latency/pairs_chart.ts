@@ -11,11 +11,11 @@ import { codePointCount, type NamedOrder, shortPair } from "../labels.ts";
  * The maximum number of pairs to draw in side-by-side panels, and in stacked panels. The rest are
  * only in the table.
  */
-const SIDE_BY_SIDE_MAX = 60;
-const STACKED_MAX = 12;
-const ROW_HEIGHT = 17;
+const MAX_SIDE_BY_SIDE_PAIRS = 60;
+const MAX_STACKED_PAIRS = 12;
+const ROW_HEIGHT_PX = 17;
 /** Panels are side by side if each can be at least this wide. */
-const PANEL_MIN = 170;
+const MIN_PANEL_WIDTH_PX = 170;
 /** The gap between panels in pixels, so that their axis labels don't collide. */
 const PANEL_GAP_PX = 36;
 const CHARACTER_PX = 6.6;
@@ -23,10 +23,10 @@ const CHARACTER_PX = 6.6;
  * Names take a third of the width, or up to `NAMES_MAX_PX` if that leaves `PANEL_REST_PX` for a
  * panel.
  */
-const NAMES_MAX_PX = 240;
-const PANEL_REST_PX = 150;
+const MAX_NAMES_PX = 240;
+const RESERVED_PANEL_PX = 150;
 /** The gap around names. */
-const NAMES_GAP = 16;
+const NAMES_GAP_PX = 16;
 
 const TITLE = "Latency from sender to receiver";
 
@@ -56,8 +56,8 @@ interface Panels {
 }
 
 /** Creates the chart; null if the clocks differ. */
-export function pairsChart(named: readonly NamedOrder[]): Chart | null {
-  const rows = named.flatMap(({ name, color, report }) =>
+export function pairsChart(runs: readonly NamedOrder[]): Chart | null {
+  const rows = runs.flatMap(({ name, color, report }) =>
     (report.latency?.pairs ?? []).map((pair) => toRow(name, color, pair))
   );
   if (rows.length === 0) return null;
@@ -70,15 +70,16 @@ export function pairsChart(named: readonly NamedOrder[]): Chart | null {
       "the table has the numbers.",
     draw: (width) => {
       const marginLeft = marginFor(pairs, width);
-      const isSideBySide = orders.length === 1 || width >= marginLeft + orders.length * PANEL_MIN;
-      const drawn = pairs.slice(0, isSideBySide ? SIDE_BY_SIDE_MAX : STACKED_MAX);
-      omittedNote.textContent = drawn.length === pairs.length
+      const isSideBySide = orders.length === 1 ||
+        width >= marginLeft + orders.length * MIN_PANEL_WIDTH_PX;
+      const drawnPairs = pairs.slice(0, isSideBySide ? MAX_SIDE_BY_SIDE_PAIRS : MAX_STACKED_PAIRS);
+      omittedNote.textContent = drawnPairs.length === pairs.length
         ? ""
-        : ` Only the ${drawn.length} longest of ${pairs.length} routes are drawn; the table has all.`;
-      return draw({ rows, orders, pairs: drawn, width, marginLeft, isSideBySide });
+        : ` Only the ${drawnPairs.length} longest of ${pairs.length} routes are drawn; the table has all.`;
+      return draw({ rows, orders, pairs: drawnPairs, width, marginLeft, isSideBySide });
     },
     above: h("p", { class: "muted legend" }, LEGEND, omittedNote),
-    table: () => dataTable(TITLE, HEADER, rows.map(cells)),
+    table: () => dataTable(TITLE, HEADER, rows.map(formatCells)),
   });
   chart.element.classList.add("wide");
   return chart;
@@ -86,8 +87,8 @@ export function pairsChart(named: readonly NamedOrder[]): Chart | null {
 
 /** Returns a left margin as wide as the longest name, if there is room. */
 function marginFor(pairs: readonly string[], width: number): number {
-  const longest = NAMES_GAP + CHARACTER_PX * Math.max(...pairs.map(codePointCount));
-  return Math.min(longest, Math.max(width / 3, Math.min(NAMES_MAX_PX, width - PANEL_REST_PX)));
+  const longest = NAMES_GAP_PX + CHARACTER_PX * Math.max(...pairs.map(codePointCount));
+  return Math.min(longest, Math.max(width / 3, Math.min(MAX_NAMES_PX, width - RESERVED_PANEL_PX)));
 }
 
 const LEGEND =
@@ -96,7 +97,7 @@ const LEGEND =
 
 const HEADER = ["from → to", "order", "deliveries", "one-way delay", "5 %", "50 %", "95 %"];
 
-function cells({ pair, order, count, oneWayMs, p5, p50, p95 }: Row): string[] {
+function formatCells({ pair, order, count, oneWayMs, p5, p50, p95 }: Row): string[] {
   return [pair, order, formatCount(count), ...[oneWayMs, p5, p50, p95].map(formatMs)];
 }
 
@@ -121,27 +122,27 @@ function toRow(
 
 /** Returns the pairs, slowest first. */
 function sortedPairs(rows: readonly Row[]): string[] {
-  const length = new Map<string, number>();
+  const latencyByPair = new Map<string, number>();
   for (const { pair, oneWayMs, p50 } of rows) {
-    length.set(pair, Math.max(length.get(pair) ?? 0, oneWayMs ?? p50));
+    latencyByPair.set(pair, Math.max(latencyByPair.get(pair) ?? 0, oneWayMs ?? p50));
   }
-  return [...length].sort(([, a], [, b]) => b - a).map(([pair]) => pair);
+  return [...latencyByPair].sort(([, a], [, b]) => b - a).map(([pair]) => pair);
 }
 
 function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels): Element {
-  const shown = new Set(pairs);
-  const data = rows.filter(({ pair }) => shown.has(pair));
+  const shownPairs = new Set(pairs);
+  const data = rows.filter(({ pair }) => shownPairs.has(pair));
   const facet = isSideBySide ? "fx" : "fy";
   const channels = { [facet]: "order", y: "pair" };
   const panels = isSideBySide ? 1 : orders.length;
-  const letters = Math.round((marginLeft - NAMES_GAP) / CHARACTER_PX);
+  const maxNameLength = Math.round((marginLeft - NAMES_GAP_PX) / CHARACTER_PX);
   const shortNames = new Map(
-    data.map(({ pair, from, to }) => [pair, shortPair(from, to, letters)]),
+    data.map(({ pair, from, to }) => [pair, shortPair(from, to, maxNameLength)]),
   );
   const facetPadding = Math.min(0.4, PANEL_GAP_PX * orders.length / (width - marginLeft));
   return Plot.plot({
     width,
-    height: panels * (pairs.length * ROW_HEIGHT + 30) + 60,
+    height: panels * (pairs.length * ROW_HEIGHT_PX + 30) + 60,
     marginLeft,
     marginTop: 34,
     marginBottom: 40,

@@ -15,7 +15,6 @@ interface OrderRow {
   /** A second line that spans the full width. */
   readonly remarks: HTMLElement;
   readonly element: HTMLElement;
-  /** The expected number of deliveries. */
   deliveries: number;
 }
 
@@ -25,7 +24,7 @@ export class LiveOrders {
   readonly #table = h("table", { class: "live-orders" });
   readonly #head: HTMLElement;
   #rows: readonly OrderRow[] = [];
-  #current = -1;
+  #currentIndex = -1;
 
   constructor() {
     const names = ["order", "progress", "out of order", "promises"];
@@ -41,33 +40,33 @@ export class LiveOrders {
   /** Lists the orders of a new experiment. */
   begin(orders: readonly string[]): void {
     this.#rows = orders.map(createRow);
-    this.#current = -1;
+    this.#currentIndex = -1;
     this.#table.replaceChildren(this.#head, ...this.#rows.map(({ element }) => element));
   }
 
   /** Marks the next order as running. */
   start({ order, messages, processes }: LiveOrder): void {
-    const next = this.#rows.findIndex((row, i) => i > this.#current && row.order === order);
+    const next = this.#rows.findIndex((row, i) => i > this.#currentIndex && row.order === order);
     if (next < 0) return;
-    this.#current = next;
+    this.#currentIndex = next;
     this.#rows[next]!.deliveries = messages * processes.length;
     this.progress({ delivered: [] });
   }
 
   /** Updates the progress of the current run. */
   progress({ delivered }: Pick<LiveProgress, "delivered">): void {
-    const row = this.#rows[this.#current];
+    const row = this.#rows[this.#currentIndex];
     if (row === undefined) return;
-    const { state, deliveries } = row;
+    const { state, deliveries: expectedDeliveries } = row;
     const count = sum(delivered);
-    const text = `${formatCount(count)} of ${formatCount(deliveries)} delivered`;
-    const bar = h("progress", { max: Math.max(1, deliveries), value: count });
+    const text = `${formatCount(count)} of ${formatCount(expectedDeliveries)} delivered`;
+    const bar = h("progress", { max: Math.max(1, expectedDeliveries), value: count });
     state.replaceChildren(h("label", {}, `${text} `, bar));
   }
 
   /** Shows the verdict of the current run. */
   showVerdict({ run, problems }: LiveVerdict): void {
-    const row = this.#rows[this.#current];
+    const row = this.#rows[this.#currentIndex];
     if (row === undefined) return;
     row.state.textContent = "finished";
     row.outOfOrder.textContent = `${formatCount(run.roundsOutOfOrder)} of ${
@@ -85,31 +84,33 @@ export class LiveOrders {
 function createRow(order: string): OrderRow {
   const state = h("td", { class: "muted" }, "waiting");
   const outOfOrder = h("td");
-  const promise = h("td");
-  const remarks = h("td", { colspan: 3 });
+  const promiseCell = h("td");
+  const notes = h("td", { colspan: 3 });
   const element = h(
     "tbody",
     {},
-    h("tr", {}, h("th", { scope: "row" }, order), state, outOfOrder, promise),
-    h("tr", { hidden: true }, h("td"), remarks),
+    h("tr", {}, h("th", { scope: "row" }, order), state, outOfOrder, promiseCell),
+    h("tr", { hidden: true }, h("td"), notes),
   );
-  return { order, state, outOfOrder, promise, remarks, element, deliveries: 0 };
+  return { order, state, outOfOrder, promise: promiseCell, remarks: notes, element, deliveries: 0 };
 }
 
 /** Returns a single mark if all promised properties hold, otherwise one for each that doesn't. */
 function promiseMarks(run: RunEvent): HTMLElement[] {
   const { properties } = run;
-  const failing = promisedProperties(run).filter((property) => properties[property] !== "holds");
-  if (failing.length === 0) return [outcomeMark("holds", true)];
-  return failing.map((property) =>
+  const failingProperties = promisedProperties(run).filter((property) =>
+    properties[property] !== "holds"
+  );
+  if (failingProperties.length === 0) return [outcomeMark("holds", true)];
+  return failingProperties.map((property) =>
     h("div", {}, `${property} `, outcomeMark(properties[property]!, true))
   );
 }
 
 function unpromisedViolations({ properties, promised }: RunEvent): HTMLElement[] {
-  const others = REPORTED_PROPERTIES.filter((property) =>
+  const violated = REPORTED_PROPERTIES.filter((property) =>
     !promised.includes(property) && properties[property] === "violated"
   );
-  if (others.length === 0) return [];
-  return [h("div", { class: "muted" }, `violated, but not promised: ${others.join(", ")}`)];
+  if (violated.length === 0) return [];
+  return [h("div", { class: "muted" }, `violated, but not promised: ${violated.join(", ")}`)];
 }

@@ -55,14 +55,14 @@ export class LiveProcesses {
   refresh(): void {
     const run = this.#run;
     if (run === null) return;
-    const { counts: all } = run;
+    const { counts: allCounts } = run;
     run.names.slice(this.#rows.length).forEach((name) => {
       const { row, element } = createRow(name, this.#rows.length);
       this.#rows.push(row);
       this.#body.append(element);
     });
     this.#rows.forEach(({ region, multicast, received, delivered }, process) => {
-      const counts = all[process]!;
+      const counts = allCounts[process]!;
       region.textContent = run.regions[process] ?? "–";
       multicast.textContent = formatCount(counts.multicast);
       received.textContent = formatCount(counts.received);

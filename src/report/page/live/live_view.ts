@@ -16,7 +16,7 @@ import { LiveProcesses } from "./live_processes.ts";
 
 /** The approximate height of the toolbar, the axis and the overview, in pixels. */
 const CONTROLS_PX = 180;
-const LANES_MIN_PX = 250;
+const MIN_LANES_PX = 250;
 
 /** Follows the newest events, unless the user has scrolled away from them. */
 class LiveDiagram {
@@ -43,7 +43,7 @@ class LiveDiagram {
   #createDiagram(report: OrderReport, events: EventColumns): SpaceTimeDiagram {
     const diagram = new SpaceTimeDiagram(() => {
       // Nothing else on this page follows the selection.
-    }, () => Math.max(LANES_MIN_PX, innerHeight - CONTROLS_PX - this.#top));
+    }, () => Math.max(MIN_LANES_PX, innerHeight - CONTROLS_PX - this.#top));
     this.element.replaceChildren(diagram.element);
     diagram.show({ report, events: firstEvent(events), rounds: null });
     return diagram;
@@ -74,7 +74,7 @@ const REFRESH_MS = 200;
 const REFRESH_FRACTION = 0.25;
 
 /** After this long without a message, assume that no older events are still in flight. */
-const SETTLED_MS = 500;
+const QUIET_PERIOD_MS = 500;
 
 /** The messages that are sent during an experiment. */
 type LiveUpdate = Exclude<LiveMessage, { readonly type: "begin" | "report" | "failure" | "end" }>;
@@ -83,17 +83,17 @@ export class LiveView {
   readonly element: HTMLElement;
   readonly #title = h("h1", {}, "Experiment");
   readonly #status = h("p", { role: "status", class: "live-status" }, "Connecting ...");
-  readonly #problem = h("p", { role: "alert", class: "failure", hidden: true });
+  readonly #connectionProblem = h("p", { role: "alert", class: "failure", hidden: true });
   readonly #note = h("p", { class: "muted" });
   readonly #orders = new LiveOrders();
   readonly #processes = new LiveProcesses();
   readonly #diagram = new LiveDiagram();
   #timer = setTimeout(() => this.#tick(), REFRESH_MS);
-  #wanted: number | null = null;
+  #expectedProcesses: number | null = null;
   #run: LiveRun | null = null;
   #lastMessageAt = 0;
   /** What is on the screen: the number of events, and whether the newest were included. */
-  #shown = { length: 0, isSettled: false };
+  #displayed = { length: 0, isSettled: false };
 
   constructor() {
     const head = h(
@@ -110,7 +110,7 @@ export class LiveView {
       h(
         "main",
         {},
-        this.#problem,
+        this.#connectionProblem,
         h(
           "div",
           { class: "live-tables" },
@@ -124,15 +124,15 @@ export class LiveView {
 
   /** Shows a connection problem, or hides it if null. */
   showConnectionProblem(problem: string | null): void {
-    this.#problem.hidden = problem === null;
-    this.#problem.textContent = problem ?? "";
+    this.#connectionProblem.hidden = problem === null;
+    this.#connectionProblem.textContent = problem ?? "";
   }
 
   /** Resets the view for a new experiment. */
   begin({ orders, wanted, messagesPerPeer, senders }: LiveStart): void {
     this.#title.textContent = describeSize(wanted, messagesPerPeer, senders);
     document.title = `${this.#title.textContent} - mpcomm live`;
-    this.#wanted = wanted;
+    this.#expectedProcesses = wanted;
     this.#orders.begin(orders);
     this.#showStatus("Waiting for processes");
     this.#note.textContent = "Messages appear here as soon as all processes have registered.";
@@ -146,16 +146,16 @@ export class LiveView {
         return this.#showRegistered(message.members.length);
       case "order":
         this.#run = new LiveRun(message);
-        this.#shown = { length: 0, isSettled: false };
+        this.#displayed = { length: 0, isSettled: false };
         this.#orders.start(message);
         this.#processes.start(this.#run);
         this.#diagram.clear();
-        this.#note.textContent = liveNotes(this.#run);
+        this.#note.textContent = describeLimitations(this.#run);
         return this.#showStatus(`Running ${message.order}`);
       case "joined":
         if (this.#run === null) return;
         this.#run.join(message);
-        this.#note.textContent = liveNotes(this.#run);
+        this.#note.textContent = describeLimitations(this.#run);
         return;
       case "returned":
         this.#run?.addRestarted(message);
@@ -165,7 +165,7 @@ export class LiveView {
       case "progress":
         this.#run?.progress(message);
         this.#processes.refresh();
-        this.#showPace(message);
+        this.#showSlowest(message);
         return this.#orders.progress(message);
       case "events":
         return this.#run?.add(message);
@@ -192,7 +192,7 @@ export class LiveView {
   }
 
   /** Shows which process is slowing down the others, if any. */
-  #showPace({ slowest }: Pick<LiveProgress, "slowest">): void {
+  #showSlowest({ slowest }: Pick<LiveProgress, "slowest">): void {
     if (this.#run === null) return;
     const { order: { order }, names } = this.#run;
     const name = slowest === undefined ? undefined : names[slowest];
@@ -200,31 +200,34 @@ export class LiveView {
   }
 
   #showRegistered(count: number): void {
-    const of = this.#wanted === null ? "" : ` of ${this.#wanted}`;
-    this.#showStatus(`Waiting for processes: ${count}${of} registered`);
+    const totalSuffix = this.#expectedProcesses === null ? "" : ` of ${this.#expectedProcesses}`;
+    this.#showStatus(`Waiting for processes: ${count}${totalSuffix} registered`);
   }
 
   #tick(): void {
-    const from = performance.now();
+    const startedAt = performance.now();
     this.#refresh();
-    const tookMs = performance.now() - from;
-    this.#timer = setTimeout(() => this.#tick(), Math.max(REFRESH_MS, tookMs / REFRESH_FRACTION));
+    const elapsedMs = performance.now() - startedAt;
+    this.#timer = setTimeout(
+      () => this.#tick(),
+      Math.max(REFRESH_MS, elapsedMs / REFRESH_FRACTION),
+    );
   }
 
-  #refresh(isOver = false): void {
+  #refresh(isFinished = false): void {
     const run = this.#run;
     if (run === null) return;
-    const isSettled = isOver || performance.now() - this.#lastMessageAt > SETTLED_MS;
+    const isFinal = isFinished || performance.now() - this.#lastMessageAt > QUIET_PERIOD_MS;
     this.#processes.refresh();
     const { length } = run;
-    if (length === this.#shown.length && (this.#shown.isSettled || !isSettled)) return;
-    this.#shown = { length, isSettled };
-    this.#diagram.show(run.snapshot(isSettled));
+    if (length === this.#displayed.length && (this.#displayed.isSettled || !isFinal)) return;
+    this.#displayed = { length, isSettled: isFinal };
+    this.#diagram.show(run.snapshot(isFinal));
   }
 }
 
 /** Returns notes on the limitations of the live view. */
-function liveNotes(run: LiveRun): string {
+function describeLimitations(run: LiveRun): string {
   return [describeLimit(run), ...(run.clocks > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
 }
 
@@ -233,7 +236,7 @@ const CLOCKS_NOTE =
   "The processes run on several machines, and each uses its own machine's clock. Where the clocks " +
   "disagree, lines between machines are too long or too short, or even point back in time.";
 
-/** Says which events the live view omits. */
+/** Describes which events the live view omits. */
 function describeLimit({ order, maxEventsEach }: LiveRun): string {
   const { maxEvents, processes, messages } = order;
   if (maxEvents === 0) {

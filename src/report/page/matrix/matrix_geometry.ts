@@ -8,16 +8,16 @@ export interface Cell {
 /** The space above the cells for marking rounds that are out of order. */
 export const MARKS_HEIGHT = 12;
 /** The space below the cells for the round numbers. */
-const AXIS_HEIGHT = 22;
+const AXIS_HEIGHT_PX = 22;
 
 /** The target height of all rows together, and limits for one row. */
-const ROWS_HEIGHT = 480;
-const ROW_MIN = 2;
+const TARGET_HEIGHT_PX = 480;
+const MIN_ROW_HEIGHT_PX = 2;
 export const ROW_MAX = 22;
 
 /** The maximum width of a column, before and after zooming. A message's name fits in either. */
-const FITTING_MAX = 44;
-const COLUMN_MAX = 64;
+const MAX_UNZOOMED_COLUMN_PX = 44;
+const MAX_ZOOMED_COLUMN_PX = 64;
 
 /** The inputs of the geometry. */
 export interface MatrixDimensions {
@@ -42,14 +42,17 @@ export class MatrixGeometry {
     this.dimensions = dimensions;
     this.rowHeight = Math.min(
       ROW_MAX,
-      Math.max(ROW_MIN, Math.floor(ROWS_HEIGHT / dimensions.processes)),
+      Math.max(MIN_ROW_HEIGHT_PX, Math.floor(TARGET_HEIGHT_PX / dimensions.processes)),
     );
-    const fitting = fittingWidth(dimensions);
-    this.columnWidth = Math.max(fitting, Math.min(COLUMN_MAX, fitting * dimensions.zoom));
+    const unzoomedWidth = unzoomedColumnWidth(dimensions);
+    this.columnWidth = Math.max(
+      unzoomedWidth,
+      Math.min(MAX_ZOOMED_COLUMN_PX, unzoomedWidth * dimensions.zoom),
+    );
   }
 
   get height(): number {
-    return MARKS_HEIGHT + this.rowsHeight + AXIS_HEIGHT;
+    return MARKS_HEIGHT + this.rowsHeight + AXIS_HEIGHT_PX;
   }
 
   get rowsHeight(): number {
@@ -63,7 +66,7 @@ export class MatrixGeometry {
 
   /** Whether columns have reached their maximum width. */
   get isWidest(): boolean {
-    return this.columnWidth >= COLUMN_MAX;
+    return this.columnWidth >= MAX_ZOOMED_COLUMN_PX;
   }
 
   /** The visible columns, from `from` up to but excluding `to`. */
@@ -112,31 +115,28 @@ const DASH_PX = 1.57;
  * Returns how many dashes would fill a cell from top to bottom; 1 if there is no room for dashes.
  */
 export function dashSteps(rowHeight: number): number {
-  const steps = Math.floor(rowHeight / DASH_PX);
-  return steps < 4 ? 1 : steps;
+  const slots = Math.floor(rowHeight / DASH_PX);
+  return slots < 4 ? 1 : slots;
 }
 
 /**
  * Returns the slot of a sender's dash, counted from the top. The first and last slots stay free.
  * Returns null if there are no dashes.
  */
-export function dashSlot(sender: number, senders: number, steps: number): number | null {
-  const available = steps - 2;
+export function dashSlot(sender: number, senders: number, slots: number): number | null {
+  const available = slots - 2;
   if (available < 2) return null;
   return 1 +
     (senders <= available ? Math.floor((sender + 0.5) * available / senders) : sender % available);
 }
 
-function fittingWidth({ width, gutter, columns }: MatrixDimensions): number {
-  return Math.min(FITTING_MAX, Math.max(1, width - gutter) / Math.max(1, columns));
+function unzoomedColumnWidth({ width, gutter, columns }: MatrixDimensions): number {
+  return Math.min(MAX_UNZOOMED_COLUMN_PX, Math.max(1, width - gutter) / Math.max(1, columns));
 }
 
-/**
- * Returns the smallest step between axis labels that is `atLeast` or more, and 1, 2 or 5 times a
- * power of ten.
- */
-export function tickStep(atLeast: number): number {
-  if (atLeast <= 1) return 1;
-  const power = 10 ** Math.floor(Math.log10(atLeast));
-  return power * ([1, 2, 5].find((factor) => factor * power >= atLeast) ?? 10);
+/** Returns the smallest of 1, 2 and 5 times a power of ten that is at least `minStep`. */
+export function tickStep(minStep: number): number {
+  if (minStep <= 1) return 1;
+  const power = 10 ** Math.floor(Math.log10(minStep));
+  return power * ([1, 2, 5].find((factor) => factor * power >= minStep) ?? 10);
 }

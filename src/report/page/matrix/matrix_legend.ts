@@ -7,11 +7,10 @@ import type { ReportedProcess } from "../../report_data.ts";
 import { h } from "../elements.ts";
 import { type Cell, dashSlot, dashSteps, ROW_MAX } from "./matrix_geometry.ts";
 
-/** The maximum number of processes in the legend. */
-const NAMED_MAX = 24;
+const MAX_LEGEND_PROCESSES = 24;
 
 /** The legend's cells are as high as those of a small group. */
-const SWATCH_STEPS = dashSteps(ROW_MAX);
+const SWATCH_DASH_SLOTS = dashSteps(ROW_MAX);
 
 /** The legend of all matrices on the page. */
 export class MatrixLegend {
@@ -28,18 +27,20 @@ export class MatrixLegend {
       [],
     );
     const labels = processLabels(processes);
-    const named = processes.slice(0, NAMED_MAX).map(({ region }, process) => {
+    const processItems = processes.slice(0, MAX_LEGEND_PROCESSES).map(({ region }, process) => {
       const label = labels[process]!;
       const swatch = h("span", { class: "swatch dashed" });
       swatch.style.backgroundColor = `var(--s${process % 8})`;
-      const dash = dashSlot(process, processes.length, SWATCH_STEPS);
-      if (dash !== null) swatch.style.setProperty("--dash", `${100 * dash / (SWATCH_STEPS - 1)}%`);
+      const dash = dashSlot(process, processes.length, SWATCH_DASH_SLOTS);
+      if (dash !== null) {
+        swatch.style.setProperty("--dash", `${100 * dash / (SWATCH_DASH_SLOTS - 1)}%`);
+      }
       return h("li", {}, swatch, region === null ? label : `${label}, ${region}`);
     });
-    const rest = processes.length - named.length;
+    const omittedCount = processes.length - processItems.length;
     const items = [
-      ...named,
-      ...(rest > 0 ? [h("li", {}, `and ${rest} more, reusing the colours`)] : []),
+      ...processItems,
+      ...(omittedCount > 0 ? [h("li", {}, `and ${omittedCount} more, reusing the colours`)] : []),
       h("li", {}, h("span", { class: "alarm" }, "▼ "), "round out of order"),
       h("li", {}, h("span", { class: "swatch hatched" }), "nothing delivered"),
       hasRestored

@@ -12,31 +12,41 @@ import {
 } from "./matrix_geometry.ts";
 
 /** Deliveries recovered by state transfer are translucent, so that the hatching shows through. */
-const MISSED_ALPHA = 120;
+const RECOVERED_ALPHA = 120;
 
-/** Each cell is a column of `steps` pixels. */
+/**
+ * The cells of a matrix as an image that is stretched to size, which is as fast for a hundred
+ * thousand cells as for ten. Each cell is a column of `dashSlots` pixels.
+ *
+ * Cells too narrow for a name have a dash whose height identifies the sender, so that rows can be
+ * compared in greyscale prints and by colour-blind readers.
+ */
 class SenderImage {
   readonly canvas = document.createElement("canvas");
   /** 1 if cells have no dash. */
   readonly steps: number;
 
-  constructor(matrix: DeliveryMatrix, steps: number) {
-    this.steps = steps;
+  constructor(matrix: DeliveryMatrix, dashSlots: number) {
+    this.steps = dashSlots;
     const { processes, columns } = matrix;
     this.canvas.width = Math.max(1, columns);
-    this.canvas.height = Math.max(1, processes * steps);
+    this.canvas.height = Math.max(1, processes * dashSlots);
     const colors = Array.from({ length: 8 }, (_, i) => toPixel(processCanvasColor(i)));
-    const pale = Array.from({ length: 8 }, (_, i) => toPixel(processCanvasColor(i), MISSED_ALPHA));
+    const translucentColors = Array.from(
+      { length: 8 },
+      (_, i) => toPixel(processCanvasColor(i), RECOVERED_ALPHA),
+    );
     const dashColor = toPixel(themeColor("--bg"));
-    const dashes = Array.from({ length: processes }, (_, i) => dashSlot(i, processes, steps));
+    const dashes = Array.from({ length: processes }, (_, i) => dashSlot(i, processes, dashSlots));
     const pixels = new Uint32Array(this.canvas.width * this.canvas.height);
     for (let process = 0; process < processes; process++) {
       for (let column = 0; column < columns; column++) {
         const sender = matrix.senderAt(process, column);
         if (sender < 0) continue;
-        const top = process * steps * columns + column;
-        const color = (matrix.isRestored(process, column) ? pale : colors)[sender % 8]!;
-        for (let step = 0; step < steps; step++) pixels[top + step * columns] = color;
+        const top = process * dashSlots * columns + column;
+        const color =
+          (matrix.isRestored(process, column) ? translucentColors : colors)[sender % 8]!;
+        for (let step = 0; step < dashSlots; step++) pixels[top + step * columns] = color;
         const dash = dashes[sender] ?? null;
         if (dash !== null) pixels[top + dash * columns] = dashColor;
       }
@@ -49,29 +59,29 @@ class SenderImage {
 
 /** Converts `#rrggbb` to a pixel of an `ImageData`. */
 function toPixel(color: string, alpha = 255): number {
-  const [red, green, blue] = channels(color);
+  const [red, green, blue] = parseRgb(color);
   return new Uint32Array(new Uint8Array([red, green, blue, alpha]).buffer)[0]!;
 }
 
 /** Returns black or white, whichever is more readable on the colour. */
 function contrastColor(color: string): string {
-  const [red, green, blue] = channels(color);
+  const [red, green, blue] = parseRgb(color);
   return red * 0.299 + green * 0.587 + blue * 0.114 > 140 ? "#000000" : "#ffffff";
 }
 
-function channels(color: string): [red: number, green: number, blue: number] {
+function parseRgb(color: string): [red: number, green: number, blue: number] {
   const number = parseInt(color.slice(1), 16);
   return [number >> 16 & 255, number >> 8 & 255, number & 255];
 }
 
 const FONT = "12px system-ui, sans-serif";
 /** The minimum cell sizes for drawing grid lines, and for labelling every row. */
-const GRID_WIDTH = 6;
-const GRID_HEIGHT = 5;
-const NAME_HEIGHT = 14;
+const MIN_GRID_WIDTH_PX = 6;
+const MIN_GRID_HEIGHT_PX = 5;
+const NAME_HEIGHT_PX = 14;
 /** The padding around the name of a message. */
-const NAME_GAP = 4;
-const TICK_DISTANCE = 64;
+const NAME_GAP_PX = 4;
+const TICK_DISTANCE_PX = 64;
 
 /** The highlighted cells. */
 export interface Highlights {
@@ -88,7 +98,7 @@ export class MatrixPainter {
   readonly #matrix: DeliveryMatrix;
   readonly #names: readonly string[];
   #image: SenderImage | null = null;
-  #longest: string | null = null;
+  #longestName: string | null = null;
 
   constructor(matrix: DeliveryMatrix, names: readonly string[]) {
     this.#matrix = matrix;
@@ -108,13 +118,13 @@ export class MatrixPainter {
   }
 
   paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Highlights): void {
-    const { width, gutter } = geometry.dimensions;
+    const { width, gutter: measureGutter } = geometry.dimensions;
     context.clearRect(0, 0, width, geometry.height);
     context.font = FONT;
     context.textBaseline = "middle";
     context.save();
     context.beginPath();
-    context.rect(gutter - 1, 0, width, geometry.height);
+    context.rect(measureGutter - 1, 0, width, geometry.height);
     context.clip();
     this.#paintCells(context, geometry);
     this.#paintGrid(context, geometry);
@@ -132,11 +142,11 @@ export class MatrixPainter {
     const width = (to - from) * geometry.columnWidth;
     if (width <= 0) return;
     // Cells without a delivery stay hatched.
-    context.fillStyle = hatching(context);
+    context.fillStyle = createHatchPattern(context);
     context.fillRect(x, geometry.top(0), width, geometry.rowsHeight);
     context.imageSmoothingEnabled = false;
-    const steps = this.#hasNames(context, geometry) ? 1 : dashSteps(geometry.rowHeight);
-    if (this.#image?.steps !== steps) this.#image = new SenderImage(this.#matrix, steps);
+    const dashSlots = this.#hasNames(context, geometry) ? 1 : dashSteps(geometry.rowHeight);
+    if (this.#image?.steps !== dashSlots) this.#image = new SenderImage(this.#matrix, dashSlots);
     const { canvas } = this.#image;
     context.drawImage(
       canvas,
@@ -153,21 +163,21 @@ export class MatrixPainter {
 
   /** Whether cells are large enough for the names of all messages. */
   #hasNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): boolean {
-    this.#longest ??= this.#matrix.longestName();
-    return geometry.rowHeight >= NAME_HEIGHT &&
-      context.measureText(this.#longest).width <= geometry.columnWidth - NAME_GAP;
+    this.#longestName ??= this.#matrix.longestName();
+    return geometry.rowHeight >= NAME_HEIGHT_PX &&
+      context.measureText(this.#longestName).width <= geometry.columnWidth - NAME_GAP_PX;
   }
 
   #paintGrid(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     const { from, to } = geometry.visibleColumns;
     const { columnWidth, rowHeight, rowsHeight } = geometry;
     context.fillStyle = themeColor("--bg");
-    if (columnWidth >= GRID_WIDTH) {
+    if (columnWidth >= MIN_GRID_WIDTH_PX) {
       for (let column = from; column <= to; column++) {
         context.fillRect(geometry.left(column) - 0.5, geometry.top(0), 1, rowsHeight);
       }
     }
-    if (rowHeight < GRID_HEIGHT) return;
+    if (rowHeight < MIN_GRID_HEIGHT_PX) return;
     for (let process = 0; process <= this.#matrix.processes; process++) {
       const width = (to - from) * columnWidth;
       context.fillRect(geometry.left(from), geometry.top(process) - 0.5, width, 1);
@@ -204,11 +214,11 @@ export class MatrixPainter {
         context.fillRect(x, 2, Math.max(1, columnWidth * 0.7), MARKS_HEIGHT - 4);
         continue;
       }
-      const half = Math.min(5, columnWidth / 2 - 1);
+      const halfWidth = Math.min(5, columnWidth / 2 - 1);
       const middle = x + columnWidth / 2;
       context.beginPath();
-      context.moveTo(middle - half, 2);
-      context.lineTo(middle + half, 2);
+      context.moveTo(middle - halfWidth, 2);
+      context.lineTo(middle + halfWidth, 2);
       context.lineTo(middle, MARKS_HEIGHT - 2);
       context.fill();
     }
@@ -217,15 +227,15 @@ export class MatrixPainter {
   #paintHighlights(
     context: CanvasRenderingContext2D,
     geometry: MatrixGeometry,
-    { cursor, same, selected, violation }: Highlights,
+    { cursor, same: sameMessageCells, selected, violation }: Highlights,
   ): void {
     const color = themeColor("--fg");
     const halo = themeColor("--bg");
-    for (const cell of same) outline(context, geometry, cell, color, halo, 1.5);
-    const bad = themeColor("--bad");
-    for (const cell of violation) outline(context, geometry, cell, bad, halo, 2.5);
-    if (cursor !== null) outline(context, geometry, cursor, color, halo, 2.5);
-    if (selected !== null) outline(context, geometry, selected, color, halo, 3);
+    for (const cell of sameMessageCells) outlineCell(context, geometry, cell, color, halo, 1.5);
+    const violationColor = themeColor("--bad");
+    for (const cell of violation) outlineCell(context, geometry, cell, violationColor, halo, 2.5);
+    if (cursor !== null) outlineCell(context, geometry, cursor, color, halo, 2.5);
+    if (selected !== null) outlineCell(context, geometry, selected, color, halo, 3);
     if (selected === null) return;
     // Mark the selected round, because a single cell may be too small to find.
     const middle = geometry.left(selected.column) + geometry.columnWidth / 2;
@@ -241,8 +251,8 @@ export class MatrixPainter {
   #paintAxis(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     const { from, to } = geometry.visibleColumns;
     const { first } = this.#matrix;
-    const { gutter, width } = geometry.dimensions;
-    const step = tickStep(TICK_DISTANCE / geometry.columnWidth);
+    const { gutter: measureGutter, width } = geometry.dimensions;
+    const step = tickStep(TICK_DISTANCE_PX / geometry.columnWidth);
     const y = geometry.top(0) + geometry.rowsHeight;
     context.fillStyle = themeColor("--muted");
     context.textAlign = "center";
@@ -251,28 +261,28 @@ export class MatrixPainter {
       if (round % step !== 0 && !(round === 1 && step > 1)) continue;
       const x = geometry.left(column) + geometry.columnWidth / 2;
       context.fillRect(x - 0.5, y, 1, 4);
-      const half = context.measureText(String(round)).width / 2;
-      const middle = Math.min(width - half, Math.max(x, gutter + half - 1));
+      const halfWidth = context.measureText(String(round)).width / 2;
+      const middle = Math.min(width - halfWidth, Math.max(x, measureGutter + halfWidth - 1));
       context.fillText(String(round), middle, y + 14);
     }
   }
 
   #paintNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    const every = Math.ceil(NAME_HEIGHT / geometry.rowHeight);
-    const { gutter } = geometry.dimensions;
+    const rowStride = Math.ceil(NAME_HEIGHT_PX / geometry.rowHeight);
+    const { gutter: measureGutter } = geometry.dimensions;
     context.textAlign = "left";
-    for (let process = 0; process < this.#matrix.processes; process += every) {
+    for (let process = 0; process < this.#matrix.processes; process += rowStride) {
       const y = geometry.top(process) + geometry.rowHeight / 2;
       context.fillStyle = themeColor(this.#matrix.hasLog(process) ? "--fg" : "--muted");
       const name = this.#names[process] ?? "";
-      context.fillText(truncateLabel(context, name, gutter - 8), 0, Math.max(y, 6));
+      context.fillText(truncateLabel(context, name, measureGutter - 8), 0, Math.max(y, 6));
     }
     context.fillStyle = themeColor("--muted");
     context.fillText("round", 0, geometry.top(0) + geometry.rowsHeight + 14);
   }
 }
 
-function outline(
+function outlineCell(
   context: CanvasRenderingContext2D,
   geometry: MatrixGeometry,
   { process, column }: Cell,
@@ -292,7 +302,7 @@ function outline(
 }
 
 /** Returns a hatch pattern for rounds without a delivery. */
-function hatching(context: CanvasRenderingContext2D): CanvasPattern | string {
+function createHatchPattern(context: CanvasRenderingContext2D): CanvasPattern | string {
   const tile = document.createElement("canvas");
   tile.width = tile.height = 6;
   const tileContext = tile.getContext("2d")!;
@@ -310,8 +320,10 @@ function hatching(context: CanvasRenderingContext2D): CanvasPattern | string {
 /** Truncates a label to fit, keeping any number at its end. */
 function truncateLabel(context: CanvasRenderingContext2D, label: string, maxWidth: number): string {
   if (context.measureText(label).width <= maxWidth) return label;
-  const end = `…${/ \(\d+\)$/.exec(label)?.[0] ?? ""}`;
-  let length = label.length - end.length;
-  while (length > 1 && context.measureText(label.slice(0, length) + end).width > maxWidth) length--;
-  return label.slice(0, length) + end;
+  const suffix = `…${/ \(\d+\)$/.exec(label)?.[0] ?? ""}`;
+  let length = label.length - suffix.length;
+  while (length > 1 && context.measureText(label.slice(0, length) + suffix).width > maxWidth) {
+    length--;
+  }
+  return label.slice(0, length) + suffix;
 }

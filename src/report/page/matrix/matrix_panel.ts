@@ -19,10 +19,9 @@ export function hasMatrix({ rounds, report: { matrix } }: LoadedOrder): boolean 
 export class MatrixPanel {
   readonly element: HTMLElement;
   readonly view: MatrixView;
-  /** The index of the run in the report. */
   readonly number: number;
   readonly #name: string;
-  readonly #processes: readonly string[];
+  readonly #processNames: readonly string[];
   readonly #matrix: DeliveryMatrix;
   readonly #index: EventIndex | null;
   readonly #verdicts: readonly ReportedVerdict[];
@@ -31,18 +30,18 @@ export class MatrixPanel {
    * @param name The name of the run.
    * @throws {RangeError} If the run has no matrix.
    */
-  constructor(order: LoadedOrder, number: number, name: string, listener: MatrixListener) {
-    const { rounds, report: { matrix, processes, verdicts, views } } = order;
+  constructor(run: LoadedOrder, runIndex: number, name: string, listener: MatrixListener) {
+    const { rounds, report: { matrix, processes, verdicts, views } } = run;
     if (rounds === null || matrix === null) throw new RangeError("No logs of this run were kept");
-    this.number = number;
+    this.number = runIndex;
     this.#name = name;
-    this.#processes = processLabels(processes);
+    this.#processNames = processLabels(processes);
     this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
-    this.#index = getEventIndex(order);
+    this.#index = getEventIndex(run);
     this.#verdicts = verdicts;
     const summary = describeMatrix(this.#matrix);
     const omittedNote = describeMissingRounds(this.#matrix);
-    this.view = new MatrixView(this.#matrix, this.#processes, `${name}: ${summary}`, listener);
+    this.view = new MatrixView(this.#matrix, this.#processNames, `${name}: ${summary}`, listener);
     this.element = h(
       "div",
       { class: "matrix" },
@@ -53,7 +52,7 @@ export class MatrixPanel {
   }
 
   describe(cell: Cell): string {
-    return `${this.#name}, ${describeCell(this.#matrix, this.#processes, cell)}`;
+    return `${this.#name}, ${describeCell(this.#matrix, this.#processNames, cell)}`;
   }
 
   /** Returns the delivery event of a cell, or {@linkcode NONE} if the report omits it. */
@@ -65,7 +64,9 @@ export class MatrixPanel {
   violationCells(event: number): Cell[] {
     if (this.#index === null) return [];
     const violations = violationEvents(this.#index, this.#verdicts);
-    return violationsAt(violations, event).flat().flatMap((each) => this.cellOf(each) ?? []);
+    return violationsAt(violations, event).flat().flatMap((violationEvent) =>
+      this.cellOf(violationEvent) ?? []
+    );
   }
 
   /**

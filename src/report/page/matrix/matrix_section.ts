@@ -23,7 +23,7 @@ const HINT =
   "Point at a cell or use the arrow keys to see what was delivered. Click or press Enter to find it " +
   "in the diagram.";
 
-const TOO_MANY = "There are more rounds than pixels; widen the columns to see each one.";
+const TOO_MANY_ROUNDS = "There are more rounds than pixels; widen the columns to see each one.";
 
 /** Creates the section; null if no run has logs. */
 export function matrixSection(context: PageContext): HTMLElement | null {
@@ -36,16 +36,24 @@ class MatrixSection {
   readonly #names: readonly string[];
   readonly #container = h("div");
   /** Shown if columns are narrower than a pixel. */
-  readonly #tooMany = h("span", { class: "muted", hidden: true }, TOO_MANY);
+  readonly #tooManyRoundsNote = h("span", { class: "muted", hidden: true }, TOO_MANY_ROUNDS);
   readonly #status = h("p", { class: "matrix-words", role: "status" });
   readonly #compareSelect: HTMLSelectElement;
-  readonly #narrower = this.#zoomButton("−", "Narrower columns", () => this.#zoom / ZOOM_STEP);
-  readonly #wider = this.#zoomButton("+", "Wider columns", () => this.#zoom * ZOOM_STEP);
+  readonly #narrowButton = this.#createZoomButton(
+    "−",
+    "Narrower columns",
+    () => this.#zoom / ZOOM_STEP,
+  );
+  readonly #widenButton = this.#createZoomButton(
+    "+",
+    "Wider columns",
+    () => this.#zoom * ZOOM_STEP,
+  );
   readonly #legend = new MatrixLegend();
   /** The zoom factor, relative to the width that fits. */
   #zoom = 1;
   /** The indices of the selected run and of the run that it is compared with. */
-  #pair: readonly [number, number | null];
+  #runPair: readonly [number, number | null];
   #panels: readonly MatrixPanel[] = [];
   /** The status text while the pointer isn't on a cell. */
   #idleStatus = HINT;
@@ -54,13 +62,13 @@ class MatrixSection {
     this.#context = context;
     this.#names = orderNames(context.report.orders);
     const { order } = context.selection.current;
-    this.#pair = [order, counterpart(context.orders, order)];
+    this.#runPair = [order, chooseComparisonRun(context.orders, order)];
     this.#compareSelect = this.#createCompareSelect();
     this.element = sectionElement(
       "matrix",
       "Delivery matrix",
       h("p", { class: "muted legend" }, INTRODUCTION),
-      this.#controls(),
+      this.#createControls(),
       this.#container,
       this.#status,
       this.#legend.element,
@@ -70,19 +78,19 @@ class MatrixSection {
     onThemeChange(() => this.#panels.forEach(({ view }) => view.recolor()));
   }
 
-  #controls(): HTMLElement {
-    const whole = this.#zoomButton("Whole run", "Whole run", () => 1);
+  #createControls(): HTMLElement {
+    const wholeRunButton = this.#createZoomButton("Whole run", "Whole run", () => 1);
     const canChoose = this.#compareSelect.options.length > 2;
     return h(
       "div",
       { class: "controls" },
       canChoose ? h("label", {}, "Compare with: ", this.#compareSelect) : null,
-      h("span", { class: "group" }, this.#narrower, this.#wider, whole),
-      this.#tooMany,
+      h("span", { class: "group" }, this.#narrowButton, this.#widenButton, wholeRunButton),
+      this.#tooManyRoundsNote,
     );
   }
 
-  #zoomButton(text: string, label: string, zoom: () => number): HTMLButtonElement {
+  #createZoomButton(text: string, label: string, zoom: () => number): HTMLButtonElement {
     const click = () => this.#zoomTo(zoom());
     return h("button", { type: "button", "aria-label": label, onclick: click }, text);
   }
@@ -90,11 +98,11 @@ class MatrixSection {
   #createCompareSelect(): HTMLSelectElement {
     const choose = () => {
       const { value } = this.#compareSelect;
-      this.#pair = [this.#pair[0], value === "" ? null : Number(value)];
+      this.#runPair = [this.#runPair[0], value === "" ? null : Number(value)];
       this.#show();
     };
-    const options = this.#names.flatMap((name, number) =>
-      hasMatrix(this.#context.orders[number]!) ? [h("option", { value: number }, name)] : []
+    const options = this.#names.flatMap((name, runIndex) =>
+      hasMatrix(this.#context.orders[runIndex]!) ? [h("option", { value: runIndex }, name)] : []
     );
     return h("select", { onchange: choose }, h("option", { value: "" }, "nothing"), ...options);
   }
@@ -102,39 +110,41 @@ class MatrixSection {
   /** Shows both runs. */
   #show(): void {
     const { orders } = this.#context;
-    const [main, other] = this.#pair;
-    const numbers = other === null || other === main ? [main] : [main, other];
-    const isAvailable = (number: number) => hasMatrix(orders[number]!);
-    this.#panels = numbers.filter(isAvailable).map((number) => this.#createPanel(number));
-    const missing = numbers.filter((number) => !isAvailable(number));
+    const [selectedRun, other] = this.#runPair;
+    const runIndices = other === null || other === selectedRun
+      ? [selectedRun]
+      : [selectedRun, other];
+    const isAvailable = (runIndex: number) => hasMatrix(orders[runIndex]!);
+    this.#panels = runIndices.filter(isAvailable).map((runIndex) => this.#createPanel(runIndex));
+    const missing = runIndices.filter((runIndex) => !isAvailable(runIndex));
     this.#container.replaceChildren(
-      ...missing.map((number) => h("p", {}, `${this.#names[number]}: no logs were kept.`)),
+      ...missing.map((runIndex) => h("p", {}, `${this.#names[runIndex]}: no logs were kept.`)),
       ...this.#panels.map(({ element }) => element),
     );
-    this.#compareSelect.value = String(numbers[1] ?? "");
-    const reports = numbers.map((number) => orders[number]!.report);
-    const starts = reports.flatMap(({ views = [] }) => views.flatMap((view) => view.starts));
+    this.#compareSelect.value = String(runIndices[1] ?? "");
+    const reports = runIndices.map((runIndex) => orders[runIndex]!.report);
+    const installations = reports.flatMap(({ views = [] }) => views.flatMap((view) => view.starts));
     this.#legend.show(
       reports.map(({ processes }) => processes),
-      starts.some(({ restored }) => restored > 0),
+      installations.some(({ restored }) => restored > 0),
     );
     this.#zoomTo(this.#zoom);
     this.#outline(this.#context.selection.current);
   }
 
-  #createPanel(number: number): MatrixPanel {
+  #createPanel(runIndex: number): MatrixPanel {
     const panel: MatrixPanel = new MatrixPanel(
-      this.#context.orders[number]!,
-      number,
-      this.#names[number]!,
+      this.#context.orders[runIndex]!,
+      runIndex,
+      this.#names[runIndex]!,
       {
         point: (cell) =>
           this.#status.textContent = cell === null ? this.#idleStatus : panel.describe(cell),
         pick: (cell) => this.#pick(panel, cell),
         scroll: (left) => {
-          for (const other of this.#panels) if (other !== panel) other.view.scrollTo(left);
+          for (const sibling of this.#panels) if (sibling !== panel) sibling.view.scrollTo(left);
         },
-        resize: () => this.#showZoom(),
+        resize: () => this.#updateZoomButtons(),
       },
     );
     return panel;
@@ -148,9 +158,10 @@ class MatrixSection {
   }
 
   #select(selected: Selected): void {
-    if (this.#panels.some(({ number }) => number === selected.order)) this.#outline(selected);
-    else {
-      this.#pair = [selected.order, counterpart(this.#context.orders, selected.order)];
+    if (this.#panels.some(({ number: runIndex }) => runIndex === selected.order)) {
+      this.#outline(selected);
+    } else {
+      this.#runPair = [selected.order, chooseComparisonRun(this.#context.orders, selected.order)];
       this.#show();
     }
   }
@@ -159,9 +170,9 @@ class MatrixSection {
   #outline({ order, event }: Selected): void {
     this.#idleStatus = HINT;
     for (const panel of this.#panels) {
-      const isHere = event !== null && panel.number === order;
-      const cell = isHere ? panel.cellOf(event) : null;
-      panel.view.select(cell, isHere ? panel.violationCells(event) : []);
+      const isInPanel = event !== null && panel.number === order;
+      const cell = isInPanel ? panel.cellOf(event) : null;
+      panel.view.select(cell, isInPanel ? panel.violationCells(event) : []);
       if (cell !== null) this.#idleStatus = panel.describe(cell);
     }
     this.#status.textContent = this.#idleStatus;
@@ -170,20 +181,22 @@ class MatrixSection {
   #zoomTo(zoom: number): void {
     this.#zoom = Math.max(1, zoom);
     for (const { view } of this.#panels) view.zoomTo(this.#zoom);
-    this.#showZoom();
+    this.#updateZoomButtons();
   }
 
   /** Disables zoom buttons that have no effect. */
-  #showZoom(): void {
-    this.#narrower.disabled = this.#zoom <= 1;
-    this.#tooMany.hidden = this.#panels.every(({ view }) => view.geometry.columnWidth >= 1);
-    this.#wider.disabled = this.#panels.every(({ view }) => view.geometry.isWidest);
+  #updateZoomButtons(): void {
+    this.#narrowButton.disabled = this.#zoom <= 1;
+    this.#tooManyRoundsNote.hidden = this.#panels.every(({ view }) =>
+      view.geometry.columnWidth >= 1
+    );
+    this.#widenButton.disabled = this.#panels.every(({ view }) => view.geometry.isWidest);
   }
 }
 
 /** Chooses the run to compare with, preferring one that differs in whether total order holds. */
-function counterpart(orders: readonly LoadedOrder[], number: number): number | null {
+function chooseComparisonRun(orders: readonly LoadedOrder[], runIndex: number): number | null {
   const isOrdered = orders.map(({ report }) => report.event.properties.total === "holds");
-  const others = orders.map((_, i) => i).filter((i) => i !== number && hasMatrix(orders[i]!));
-  return others.find((i) => isOrdered[i] !== isOrdered[number]) ?? others[0] ?? null;
+  const candidates = orders.map((_, i) => i).filter((i) => i !== runIndex && hasMatrix(orders[i]!));
+  return candidates.find((i) => isOrdered[i] !== isOrdered[runIndex]) ?? candidates[0] ?? null;
 }

@@ -29,7 +29,7 @@ export class MatrixView {
   #zoom = 1;
   #cursor: Cell | null = null;
   #selected: Cell | null = null;
-  #violation: readonly Cell[] = [];
+  #violationCells: readonly Cell[] = [];
   #isDrawScheduled = false;
 
   constructor(
@@ -46,12 +46,12 @@ export class MatrixView {
       role: "application",
       "aria-roledescription": "delivery matrix",
       "aria-label": label,
-      onpointermove: (event) => this.#pointAt(this.#cellAt(event as PointerEvent)),
-      onpointerleave: () => this.#pointAt(null),
-      onclick: (event) => this.#pick(this.#cellAt(event as PointerEvent)),
-      onkeydown: (event) => this.#press(event as KeyboardEvent),
-      onfocus: () => this.#pointAt(this.#cursor ?? this.#selected ?? this.#firstVisibleCell()),
-      onblur: () => this.#pointAt(null),
+      onpointermove: (event) => this.#setCursor(this.#cellAt(event as PointerEvent)),
+      onpointerleave: () => this.#setCursor(null),
+      onclick: (event) => this.#activate(this.#cellAt(event as PointerEvent)),
+      onkeydown: (event) => this.#handleKey(event as KeyboardEvent),
+      onfocus: () => this.#setCursor(this.#cursor ?? this.#selected ?? this.#firstVisibleCell()),
+      onblur: () => this.#setCursor(null),
     });
     this.#context = this.#canvas.getContext("2d")!;
     this.#gutter = this.#painter.gutter(this.#context);
@@ -63,7 +63,7 @@ export class MatrixView {
     );
     new ResizeObserver(() => {
       listener.resize();
-      this.#draw();
+      this.#scheduleDraw();
     }).observe(this.element);
   }
 
@@ -82,13 +82,13 @@ export class MatrixView {
   /** Zooms relative to the width that fits, keeping the middle fixed. */
   zoomTo(zoom: number): void {
     const { dimensions: { scrollLeft, width, gutter }, columnWidth } = this.geometry;
-    const half = (width - gutter) / 2;
-    const middle = (scrollLeft + half) / columnWidth;
+    const halfWidth = (width - gutter) / 2;
+    const middle = (scrollLeft + halfWidth) / columnWidth;
     this.#zoom = zoom;
-    const { columnWidth: after, fullWidth } = this.geometry;
+    const { columnWidth: newColumnWidth, fullWidth } = this.geometry;
     this.#track.style.width = `${fullWidth}px`;
-    this.element.scrollLeft = middle * after - half;
-    this.#draw();
+    this.element.scrollLeft = middle * newColumnWidth - halfWidth;
+    this.#scheduleDraw();
   }
 
   /** Scrolls to the position of another matrix. */
@@ -99,24 +99,24 @@ export class MatrixView {
   /** Outlines a cell and the other cells of its violation, and scrolls to it. */
   select(cell: Cell | null, violation: readonly Cell[]): void {
     this.#selected = cell;
-    this.#violation = violation;
-    if (cell !== null) this.#show(cell.column);
-    this.#draw();
+    this.#violationCells = violation;
+    if (cell !== null) this.#scrollToColumn(cell.column);
+    this.#scheduleDraw();
   }
 
   /** Redraws in the colours of the current theme. */
   recolor(): void {
     this.#painter.invalidateColors();
-    this.#draw();
+    this.#scheduleDraw();
   }
 
-  #show(column: number): void {
+  #scrollToColumn(column: number): void {
     this.element.scrollLeft = this.geometry.scrollLeftFor(column);
   }
 
   #onScroll(): void {
     this.#listener.scroll(this.element.scrollLeft);
-    this.#draw();
+    this.#scheduleDraw();
   }
 
   #firstVisibleCell(): Cell {
@@ -127,57 +127,57 @@ export class MatrixView {
     return this.geometry.cellAt(event.offsetX, event.offsetY);
   }
 
-  #pointAt(cell: Cell | null): void {
+  #setCursor(cell: Cell | null): void {
     const isSame = cell?.process === this.#cursor?.process && cell?.column === this.#cursor?.column;
     this.#cursor = cell;
     if (isSame) return;
     this.#listener.point(cell);
-    this.#draw();
+    this.#scheduleDraw();
   }
 
-  #pick(cell: Cell | null): void {
+  #activate(cell: Cell | null): void {
     if (cell !== null) this.#listener.pick(cell);
   }
 
-  #press(event: KeyboardEvent): void {
+  #handleKey(event: KeyboardEvent): void {
     if (event.ctrlKey || event.altKey || event.metaKey) return;
     const from = this.#cursor ?? this.#firstVisibleCell();
-    if (event.key === "Enter" || event.key === " ") this.#pick(from);
+    if (event.key === "Enter" || event.key === " ") this.#activate(from);
     else {
       const to = this.#neighbour(from, event.key);
       if (to === null) return;
-      this.#pointAt(to);
-      this.#show(to.column);
+      this.#setCursor(to);
+      this.#scrollToColumn(to.column);
     }
     event.preventDefault();
   }
 
   #neighbour({ process, column }: Cell, key: string): Cell | null {
     const { processes, columns } = this.#matrix;
-    const at = (p: number, c: number) => ({
+    const clampedCell = (p: number, c: number) => ({
       process: Math.min(processes - 1, Math.max(0, p)),
       column: Math.min(columns - 1, Math.max(0, c)),
     });
     switch (key) {
       case "ArrowLeft":
-        return at(process, column - 1);
+        return clampedCell(process, column - 1);
       case "ArrowRight":
-        return at(process, column + 1);
+        return clampedCell(process, column + 1);
       case "ArrowUp":
-        return at(process - 1, column);
+        return clampedCell(process - 1, column);
       case "ArrowDown":
-        return at(process + 1, column);
+        return clampedCell(process + 1, column);
       case "Home":
-        return at(process, 0);
+        return clampedCell(process, 0);
       case "End":
-        return at(process, columns - 1);
+        return clampedCell(process, columns - 1);
       default:
         return null;
     }
   }
 
   /** Schedules a redraw for the next frame; further calls before that have no effect. */
-  #draw(): void {
+  #scheduleDraw(): void {
     if (this.#isDrawScheduled) return;
     this.#isDrawScheduled = true;
     requestAnimationFrame(() => {
@@ -199,9 +199,9 @@ export class MatrixView {
     this.#context.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.#painter.paint(this.#context, geometry, {
       cursor: this.#cursor,
-      same: this.#sameMessage(),
+      same: this.#findSameMessageCells(),
       selected: this.#selected,
-      violation: this.#violation,
+      violation: this.#violationCells,
     });
   }
 
@@ -209,7 +209,7 @@ export class MatrixView {
    * Returns the cells with the same message as the cell under the pointer, or else as the selected
    * cell.
    */
-  #sameMessage(): Cell[] {
+  #findSameMessageCells(): Cell[] {
     const cell = this.#cursor ?? this.#selected;
     const message = cell === null ? null : this.#matrix.at(cell.process, cell.column);
     if (message === null) return [];

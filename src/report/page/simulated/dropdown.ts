@@ -11,17 +11,17 @@ export interface Dropdown {
   select(value: number): void;
 }
 
-/** @param none The text of the item that selects nothing. */
+/** Creates a drop-down list. `emptyText` labels the item that selects nothing. */
 export function createDropdown(
   name: string,
-  none: string,
+  emptyText: string,
   texts: readonly string[],
   onChange: () => void,
 ): Dropdown {
   const select = h(
     "select",
     { onchange: onChange },
-    h("option", { value: "" }, none),
+    h("option", { value: "" }, emptyText),
     ...texts.map((text, i) => h("option", { value: i }, text)),
   );
   return {

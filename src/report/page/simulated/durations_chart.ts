@@ -30,7 +30,7 @@ export interface DurationsChartOptions extends Omit<ChartOptions, "draw"> {
   readonly markedMs?: number;
 }
 
-const HEIGHT = 250;
+const HEIGHT_PX = 250;
 
 /** Shorter durations are clamped to this, because a logarithmic scale has no zero. */
 const MIN_MS = 0.01;
@@ -40,17 +40,19 @@ const MIN_LABEL = `≤ ${MIN_MS}`;
 
 export function durationsChart(options: DurationsChartOptions): Chart {
   const { durations, durationMs, xLabel, yLabel, markedAt, markedMs, ...rest } = options;
-  const shown = durations.map((duration) => ({
+  const clamped = durations.map((duration): Duration => ({
     ...duration,
     tookMs: Math.max(MIN_MS, duration.tookMs),
   }));
-  const clampedCount = durations.filter(({ tookMs }) => tookMs < MIN_MS).length;
-  const domain = logDomain([...shown.map(({ tookMs }) => tookMs), markedMs ?? []].flat());
+  const clampedCount = durations.filter(({ tookMs: elapsedMs }) => elapsedMs < MIN_MS).length;
+  const domain = logDomain(
+    [...clamped.map(({ tookMs: elapsedMs }) => elapsedMs), markedMs ?? []].flat(),
+  );
   const line = { stroke: "var(--muted)", strokeDasharray: "4 3" };
   const draw = (width: number) =>
     Plot.plot({
       width,
-      height: HEIGHT,
+      height: HEIGHT_PX,
       style: PLOT_STYLE,
       marginLeft: 64,
       marginTop: 24,
@@ -71,18 +73,18 @@ export function durationsChart(options: DurationsChartOptions): Chart {
         markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], line),
         markedMs === undefined ? null : Plot.ruleY([markedMs], line),
         Plot.dot(
-          dropOverlapping(shown, ({ at, tookMs, shape, isFilled }) => ({
+          dropOverlapping(clamped, ({ at, tookMs: elapsedMs, shape, isFilled }) => ({
             x: at * width / durationMs,
-            y: logPosition(tookMs, domain, HEIGHT),
+            y: logPosition(elapsedMs, domain, HEIGHT_PX),
             styleKey: `${shape} ${isFilled}`,
           })),
           {
-            x: ({ at }) => at / 1000,
-            y: "tookMs",
+            x: ({ at }: Duration) => at / 1000,
+            y: ({ tookMs: elapsedMs }: Duration) => elapsedMs,
             symbol: ({ shape }: Duration) => processSymbol(shape),
-            stroke: ({ shape }) => processColor(shape),
-            fill: ({ shape, isFilled }) => isFilled ? processColor(shape) : "var(--bg)",
-            title: "tip",
+            stroke: ({ shape }: Duration) => processColor(shape),
+            fill: ({ shape, isFilled }: Duration) => isFilled ? processColor(shape) : "var(--bg)",
+            title: ({ tip }: Duration) => tip,
             r: 3.5,
             strokeWidth: 1.5,
             tip: true,
@@ -90,7 +92,7 @@ export function durationsChart(options: DurationsChartOptions): Chart {
         ),
       ],
     });
-  const remark = clampedCount === 0 ? null : h(
+  const clampNote = clampedCount === 0 ? null : h(
     "p",
     { class: "legend muted" },
     `${formatCount(clampedCount)} of ${
@@ -98,5 +100,5 @@ export function durationsChart(options: DurationsChartOptions): Chart {
     } took less than ${MIN_MS} ms, and ` +
       `are drawn at ${MIN_LABEL}.`,
   );
-  return createChart({ ...rest, draw, legend: h("div", {}, rest.legend ?? null, remark) });
+  return createChart({ ...rest, draw, legend: h("div", {}, rest.legend ?? null, clampNote) });
 }

@@ -7,11 +7,16 @@ import { svgElement } from "../elements.ts";
 
 /** Creates an invisible element that defines the patterns for the whole page. */
 export function faultPatterns(): Element {
-  const svg = svgElement("svg", { width: 0, height: 0, class: "visually-hidden", "aria-hidden": true });
+  const svg = svgElement("svg", {
+    width: 0,
+    height: 0,
+    class: "visually-hidden",
+    "aria-hidden": true,
+  });
   const lines = { d: "M-1 7L7 -1M-1 1L1 -1M5 7L7 5", stroke: "var(--bad)", "stroke-width": 1 };
   svg.append(
-    pattern("stopped", "var(--bad)", svgElement("path", { ...lines, opacity: 0.65 })),
-    pattern(
+    createPattern("stopped", "var(--bad)", svgElement("path", { ...lines, opacity: 0.65 })),
+    createPattern(
       "delayed",
       "var(--warn)",
       svgElement("circle", { cx: 3, cy: 3, r: 0.9, fill: "var(--warn)", opacity: 0.9 }),
@@ -20,7 +25,7 @@ export function faultPatterns(): Element {
   return svg;
 }
 
-function pattern(id: string, color: string, drawing: Element): Element {
+function createPattern(id: string, color: string, drawing: Element): Element {
   const size = { width: 6, height: 6 };
   const element = svgElement("pattern", { id, ...size, patternUnits: "userSpaceOnUse" });
   element.append(svgElement("rect", { ...size, fill: color, opacity: 0.2 }), drawing);

@@ -10,25 +10,25 @@ const FG = "var(--fg)";
 const DIAMOND = "M11 1.5L16.5 7L11 12.5L5.5 7Z";
 
 export const ICONS = {
-  use: box(2, 10, { fill: "var(--s0)" }),
-  wait: box(5, 4, { fill: "var(--s0)", "fill-opacity": 0.35 }),
-  token: box(4, 6, { fill: FG, "fill-opacity": 0.65 }),
-  pause: box(0, 14, { fill: "url(#delayed)" }),
-  crash: box(0, 14, { fill: "url(#stopped)" }),
-  absent: box(0, 14, { fill: "var(--muted)", "fill-opacity": 0.3 }),
-  running: box(4, 6, { fill: "var(--s0)", "fill-opacity": 0.5 }),
-  offline: box(5, 4, { fill: "var(--bg)", stroke: FG }),
-  missed: box(6, 2, { fill: "var(--muted)" }),
+  use: boxIcon(2, 10, { fill: "var(--s0)" }),
+  wait: boxIcon(5, 4, { fill: "var(--s0)", "fill-opacity": 0.35 }),
+  token: boxIcon(4, 6, { fill: FG, "fill-opacity": 0.65 }),
+  pause: boxIcon(0, 14, { fill: "url(#delayed)" }),
+  crash: boxIcon(0, 14, { fill: "url(#stopped)" }),
+  absent: boxIcon(0, 14, { fill: "var(--muted)", "fill-opacity": 0.3 }),
+  running: boxIcon(4, 6, { fill: "var(--s0)", "fill-opacity": 0.5 }),
+  offline: boxIcon(5, 4, { fill: "var(--bg)", stroke: FG }),
+  missed: boxIcon(6, 2, { fill: "var(--muted)" }),
   circle: {
     tag: "circle",
     attributes: { cx: 11, cy: 7, r: 4, fill: "none", stroke: FG, "stroke-width": 1.6 },
   },
   dot: { tag: "circle", attributes: { cx: 11, cy: 7, r: 4, fill: FG } },
-  diamond: line(DIAMOND),
-  times: line("M7 3L15 11M15 3L7 11"),
-  violation: line("M7 3L15 11M15 3L7 11", "var(--bad)"),
+  diamond: pathIcon(DIAMOND),
+  times: pathIcon("M7 3L15 11M15 3L7 11"),
+  violation: pathIcon("M7 3L15 11M15 3L7 11", "var(--bad)"),
   newToken: { tag: "path", attributes: { d: DIAMOND, fill: FG } },
-  tick: line("M11 2V12"),
+  tick: pathIcon("M11 2V12"),
 } as const satisfies Readonly<Record<string, Icon>>;
 
 /** Returns a line sample with a colour and a dash pattern. */
@@ -39,10 +39,10 @@ export function lineIcon(stroke: string, dashes: string): Icon {
   };
 }
 
-function box(y: number, height: number, style: Icon["attributes"]): Icon {
+function boxIcon(y: number, height: number, style: Icon["attributes"]): Icon {
   return { tag: "rect", attributes: { x: 1, y, width: 20, height, ...style } };
 }
 
-function line(d: string, stroke: string = FG): Icon {
+function pathIcon(d: string, stroke: string = FG): Icon {
   return { tag: "path", attributes: { d, fill: "none", stroke, "stroke-width": 1.6 } };
 }

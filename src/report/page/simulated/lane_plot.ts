@@ -16,7 +16,7 @@ import { PLOT_STYLE } from "../chart.ts";
 const MARGIN = { bottom: 34, right: 14 } as const;
 
 /** The height of a line of labels above the lanes. */
-const LINE_PX = 15;
+const LABEL_LINE_PX = 15;
 
 /** The size in CSS pixels. */
 export interface LaneSizes {
@@ -29,8 +29,8 @@ export interface LaneSizes {
  * truncated.
  */
 export function marginFor(names: readonly string[], width: number): number {
-  const letters = Math.max(...names.map((name) => name.length), 1);
-  return Math.min(letters * LETTER_PX + 14, Math.max(60, width / 4));
+  const maxLength = Math.max(...names.map((name) => name.length), 1);
+  return Math.min(maxLength * LETTER_PX + 14, Math.max(60, width / 4));
 }
 
 /** Returns the duration of one pixel, in milliseconds. */
@@ -53,7 +53,7 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
     }),
   );
   const labels = barLabels(bars, marks, { msPerPixel, laneHeight });
-  const marginTop = 8 + LINE_PX * Math.max(1, items.rules.length);
+  const marginTop = 8 + LABEL_LINE_PX * Math.max(1, items.rules.length);
   return Plot.plot({
     width,
     height: marginTop + MARGIN.bottom + lanes.length * laneHeight,
@@ -84,34 +84,34 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
       }),
       ...ruleMarks(items.rules, window, msPerPixel),
       ...pointMarks(marks),
-      tips(bars, marks),
+      tooltipMarks(bars, marks),
     ],
   });
 }
 
 function laneNames(lanes: readonly string[], width: number): Plot.Markish {
-  const letters = Math.floor((marginFor(lanes, width) - 10) / LETTER_PX);
+  const maxLength = Math.floor((marginFor(lanes, width) - 10) / LETTER_PX);
   return Plot.axisY(lanes.map((_, lane) => lane + 0.5), {
-    tickFormat: (_: unknown, lane: number) => shorten(lanes[lane] ?? "", letters),
+    tickFormat: (_: unknown, lane: number) => shorten(lanes[lane] ?? "", maxLength),
     tickSize: 0,
     tickPadding: 6,
     label: null,
   });
 }
 
-function shorten(name: string, letters: number): string {
-  return name.length <= letters ? name : `${name.slice(0, letters - 1)}…`;
+function shorten(name: string, maxLength: number): string {
+  return name.length <= maxLength ? name : `${name.slice(0, maxLength - 1)}…`;
 }
 
-const middle = ({ lane, top, bottom }: LaneBar) => lane + (top + bottom) / 2;
+const barMiddle = ({ lane, top, bottom }: LaneBar) => lane + (top + bottom) / 2;
 
 function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.Markish[] {
   // Labels in other colours are on bars with enough contrast, so they need no halo.
-  const isPlain = ({ bar }: BarLabel) => bar.labelColor === "var(--fg)";
+  const hasDefaultColor = ({ bar }: BarLabel) => bar.labelColor === "var(--fg)";
   const textMark = (subset: readonly BarLabel[], halo: Plot.TextOptions) =>
     Plot.text(subset, {
       x: "at",
-      y: ({ bar }: BarLabel) => middle(bar),
+      y: ({ bar }: BarLabel) => barMiddle(bar),
       textAnchor: "start",
       text: ({ bar }: BarLabel) => bar.label,
       fill: ({ bar }: BarLabel) => bar.labelColor,
@@ -127,8 +127,8 @@ function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.M
       y1: (item: LaneBar) => item.lane + item.top,
       y2: (item: LaneBar) => item.lane + item.bottom,
     }),
-    textMark(labels.filter(isPlain), { stroke: "var(--bg)", strokeWidth: 3 }),
-    textMark(labels.filter((label) => !isPlain(label)), {}),
+    textMark(labels.filter(hasDefaultColor), { stroke: "var(--bg)", strokeWidth: 3 }),
+    textMark(labels.filter((label) => !hasDefaultColor(label)), {}),
   ];
 }
 
@@ -154,7 +154,7 @@ function ruleMarks(
         lineAnchor: "bottom",
         fill: color,
         dx: isLeft ? -3 : 3,
-        dy: -5 - LINE_PX * row,
+        dy: -5 - LABEL_LINE_PX * row,
         textAnchor: isLeft ? "end" : "start",
       })
     ),
@@ -163,7 +163,7 @@ function ruleMarks(
 
 function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
   const ticks = marks.filter(({ symbol }) => symbol === "tick");
-  const others = marks.filter(({ symbol }) => symbol !== "tick");
+  const dots = marks.filter(({ symbol }) => symbol !== "tick");
   return [
     Plot.ruleX(ticks, {
       x: "at",
@@ -171,9 +171,9 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       strokeWidth: 1.6,
       y1: ({ lane, y }: LaneMark) => lane + y - 0.14,
       y2: ({ lane, y }: LaneMark) => lane + y + 0.14,
-      render: clickable(ticks),
+      render: makeClickable(ticks),
     }),
-    Plot.dot(others, {
+    Plot.dot(dots, {
       x: "at",
       r: 4,
       symbol: "symbol",
@@ -183,38 +183,38 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
         isFilled && symbol === "diamond" ? "var(--bg)" : color,
       y: ({ lane, y }: LaneMark) => lane + y,
       fill: ({ isFilled, color }) => isFilled ? color : "var(--bg)",
-      render: clickable(others),
+      render: makeClickable(dots),
     }),
   ];
 }
 
 /** Makes marks with a listener clickable. */
-function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
+function makeClickable(marks: readonly LaneMark[]): Plot.RenderFunction {
   return (index, scales, values, dimensions, context, next) => {
-    const drawn = next?.(index, scales, values, dimensions, context) ?? null;
+    const rendered = next?.(index, scales, values, dimensions, context) ?? null;
     for (const [position, i] of index.entries()) {
       const { onSelect } = marks[i]!;
-      const shape = drawn?.children[position];
+      const shape = rendered?.children[position];
       if (onSelect === undefined || shape === undefined) continue;
       shape.classList.add("clickable");
       shape.addEventListener("click", onSelect);
     }
-    return drawn;
+    return rendered;
   };
 }
 
 /** Shows a tooltip for the item nearest to the pointer. */
-function tips(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
+function tooltipMarks(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
   const points = [
-    ...bars.map((item) => ({ x: (item.from + item.to) / 2, y: middle(item), tip: item.tip })),
-    ...marks.map(({ lane, y, at, tip }) => ({ x: at, y: lane + y, tip })),
+    ...bars.map((item) => ({ x: (item.from + item.to) / 2, y: barMiddle(item), title: item.tip })),
+    ...marks.map(({ lane, y, at, tip }) => ({ x: at, y: lane + y, title: tip })),
   ];
   return Plot.tip(
     points,
     Plot.pointer({
       x: "x",
       y: "y",
-      title: "tip",
+      title: "title",
       maxRadius: 40,
       fill: "var(--panel)",
       stroke: "var(--line)",

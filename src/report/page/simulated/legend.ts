@@ -8,20 +8,18 @@ import type { ViolationLinks } from "./run_verdict.ts";
 import type { Timeline } from "./timeline.ts";
 
 /**
- * Returns a function for each violated property that selects its message and scrolls to the
- * timeline.
- *
- * @param messages The message selector; null if there is none.
+ * For each violated property, returns a callback that selects the offending message and scrolls to
+ * the timeline.
  */
 export function violationLinks(
   violations: readonly LocatedViolation[],
-  messages: Dropdown | null,
-  lanes: Timeline,
+  messageSelector: Dropdown | null,
+  timeline: Timeline,
 ): ViolationLinks {
   return new Map(violations.map(({ property, message, at }) => [property, () => {
-    if (message !== null) messages?.select(message);
-    lanes.show(at);
-    lanes.element.scrollIntoView({ block: "nearest" });
+    if (message !== null) messageSelector?.select(message);
+    timeline.show(at);
+    timeline.element.scrollIntoView({ block: "nearest" });
   }]));
 }
 
@@ -37,8 +35,8 @@ export interface LegendEntry {
 
 /** The legend entries for the faults of nodes and links. */
 export const FAULT_LEGEND: readonly LegendEntry[] = [
-  { icon: ICONS.pause, text: "paused, or links blocked" },
-  { icon: ICONS.crash, text: "crashed, or links cut" },
+  { icon: ICONS.pause, text: "paused, or links blocked (messages delayed)" },
+  { icon: ICONS.crash, text: "crashed, or links cut (messages lost)" },
   { icon: ICONS.absent, text: "left, or not started" },
 ];
 

@@ -5,8 +5,8 @@ import { processShape } from "../../model/shapes.ts";
 import { h } from "../elements.ts";
 import { iconElement } from "./legend.ts";
 
-/** More names would take more room than the plot. */
-const NAMED_MAX = 24;
+/** A longer legend would take more room than the plot. */
+const MAX_LEGEND_PROCESSES = 24;
 
 /** Observable Plot's interface for custom symbols. `size` is an area. */
 interface PlotSymbol {
@@ -28,16 +28,16 @@ export function processSymbol(process: number): PlotSymbol {
 
 /** Lists the processes with their shapes and colours. */
 export function processLegend(names: readonly string[]): HTMLElement {
-  const items = names.slice(0, NAMED_MAX).map((name, process) => {
+  const items = names.slice(0, MAX_LEGEND_PROCESSES).map((name, process) => {
     const corners = processShape(process).map(([x, y]) => `${11 + 4 * x} ${7 + 4 * y}`);
     const attributes = { d: `M${corners.join("L")}Z`, fill: processColor(process) };
     return h("li", {}, iconElement({ tag: "path", attributes }), ` ${name}`);
   });
-  const rest = names.length - items.length;
+  const omittedCount = names.length - items.length;
   return h(
     "ul",
     { class: "legend signs" },
     ...items,
-    rest === 0 ? null : h("li", {}, `and ${rest} more, reusing shapes and colours`),
+    omittedCount === 0 ? null : h("li", {}, `and ${omittedCount} more, reusing shapes and colours`),
   );
 }

@@ -21,20 +21,24 @@ export function runVerdict(
   const violated = run.properties.filter(({ sentence }) => sentence !== null);
   return [
     ...summary.map((sentence) => h("p", { class: "prose" }, sentence)),
-    h("p", { class: "prose" }, h("strong", {}, countViolations(violated))),
+    h("p", { class: "prose" }, h("strong", {}, describeViolationCount(violated))),
     h("div", { class: "scroll" }, propertyTable(run.properties, links)),
     countList(run.counts),
   ];
 }
 
-function countViolations(violated: readonly PropertyVerdict[]): string {
+function describeViolationCount(violated: readonly PropertyVerdict[]): string {
   const promised = violated.filter(({ isPromised }) => isPromised).length;
-  const others = violated.length - promised;
+  const unpromised = violated.length - promised;
   if (violated.length === 0) return "No violations.";
   const parts = [
     ...(promised === 0 ? [] : [plural(promised, "violation")]),
-    ...(others === 0 ? [] : [
-      plural(others, "violation of an unpromised property", "violations of unpromised properties"),
+    ...(unpromised === 0 ? [] : [
+      plural(
+        unpromised,
+        "violation of an unpromised property",
+        "violations of unpromised properties",
+      ),
     ]),
   ];
   return `${parts.join(", and ")}:`;
@@ -89,13 +93,13 @@ function propertyRow(
       "td",
       {},
       description === "" ? null : h("span", { class: "muted" }, `${description}. `),
-      sentence === null ? null : witness(`${capitalize(sentence)}.`, show),
+      sentence === null ? null : createWitnessLink(`${capitalize(sentence)}.`, show),
     ),
   );
 }
 
 /** Shows the description of a violation, as a button if the timeline can show it. */
-function witness(text: string, show: (() => void) | undefined): HTMLElement {
+function createWitnessLink(text: string, show: (() => void) | undefined): HTMLElement {
   return show === undefined
     ? h("span", { class: "witness" }, text)
     : h("button", { type: "button", class: "witness link", onclick: show }, text);
@@ -127,9 +131,9 @@ function countList(counts: ShownRun["counts"]): HTMLElement {
 function hasCounts(counts: ShownRun["counts"], row: number): boolean {
   const [name, count] = counts[row]!;
   if (count > 0) return true;
-  for (const [other, times] of counts.slice(row + 1)) {
-    if (indentLevel(other) <= indentLevel(name)) return false;
-    if (times > 0) return true;
+  for (const [subRowName, subRowCount] of counts.slice(row + 1)) {
+    if (indentLevel(subRowName) <= indentLevel(name)) return false;
+    if (subRowCount > 0) return true;
   }
   return false;
 }

@@ -39,17 +39,17 @@ export interface Timeline extends Chart {
 
 /** The target height of all lanes together, and limits for one lane. */
 const HEIGHT_PX = 560;
-const LANE_MIN_PX = 20;
-const LANE_MAX_PX = 46;
+const MIN_LANE_PX = 20;
+const MAX_LANE_PX = 46;
 
-const ZOOM = 0.5;
+const ZOOM_FACTOR = 0.5;
 
 export function createTimeline(
   { items, durationMs, initialWindow, steps, names, linkedCharts, ...options }: TimelineOptions,
 ): Timeline {
   const bounds = new WindowBounds(durationMs);
   const lanes = items().lanes;
-  const laneHeight = Math.min(LANE_MAX_PX, Math.max(LANE_MIN_PX, HEIGHT_PX / lanes.length));
+  const laneHeight = Math.min(MAX_LANE_PX, Math.max(MIN_LANE_PX, HEIGHT_PX / lanes.length));
   let window = initialWindow === null ? bounds.whole : bounds.fit(initialWindow);
   let width = 0;
   let cursorAt = NaN;
@@ -72,22 +72,22 @@ export function createTimeline(
   };
   /** Zooming keeps the cursor fixed if it is in view. */
   const zoomAnchor = () => cursorAt >= window.from && cursorAt <= window.to ? cursorAt : undefined;
-  const timeAt = (px: number) => window.from + (px - marginFor(lanes, width)) * perPixel();
-  const perPixel = () => pixelMs(lanes, window, width);
+  const timeAt = (px: number) => window.from + (px - marginFor(lanes, width)) * msPerPixel();
+  const msPerPixel = () => pixelMs(lanes, window, width);
   const actions: WindowActions = {
     earlier: () => setWindow(bounds.step(window, -1)),
     later: () => setWindow(bounds.step(window, 1)),
-    zoomIn: () => setWindow(bounds.scale(window, ZOOM, zoomAnchor())),
-    zoomOut: () => setWindow(bounds.scale(window, 1 / ZOOM, zoomAnchor())),
+    zoomIn: () => setWindow(bounds.scale(window, ZOOM_FACTOR, zoomAnchor())),
+    zoomOut: () => setWindow(bounds.scale(window, 1 / ZOOM_FACTOR, zoomAnchor())),
     all: () => setWindow(bounds.whole),
   };
   const plot = chart.element.querySelector<HTMLElement>(".plot")!;
-  plot.before(faultPatterns(), windowBar(actions, windowLabel));
+  plot.before(faultPatterns(), createWindowBar(actions, windowLabel));
   listenToKeys(plot, actions);
   listenToPointer(plot, {
     drag: (px) =>
       setWindow(
-        bounds.fit({ from: window.from - px * perPixel(), to: window.to - px * perPixel() }),
+        bounds.fit({ from: window.from - px * msPerPixel(), to: window.to - px * msPerPixel() }),
       ),
     wheel: (px, factor) => setWindow(bounds.scale(window, factor, timeAt(px))),
   });
@@ -101,10 +101,10 @@ export function createTimeline(
       cursorAt = step?.at ?? NaN;
       if (isUserAction) reveal(cursorAt);
       const firstLane = lanes.length - names.length;
-      const shown = step?.processes.map((process) => firstLane + process) ?? [];
-      chart.setCursor(step === null ? null : { x: step.at, lanes: shown });
-      for (const other of linkedCharts) {
-        other.setCursor(step === null ? null : { x: step.at / 1000 });
+      const stepLanes = step?.processes.map((process) => firstLane + process) ?? [];
+      chart.setCursor(step === null ? null : { x: step.at, lanes: stepLanes });
+      for (const linkedChart of linkedCharts) {
+        linkedChart.setCursor(step === null ? null : { x: step.at / 1000 });
       }
     },
   });
@@ -127,17 +127,17 @@ export function createTimeline(
 /**
  * Lists the faults of a timeline in a table.
  *
- * @param other The name to show for a fault that concerns neither a process nor links.
+ * @param serverName The name to show for a fault that concerns neither a process nor links.
  */
 export function faultTable(
   faults: readonly FaultSpan[],
   names: readonly string[],
-  other = "",
+  serverName = "",
 ): HTMLElement {
   return dataTable(
     "Faults",
     ["what", "who", "from", "to"],
-    faultRows(faults, names, other),
+    faultRows(faults, names, serverName),
   );
 }
 
@@ -155,17 +155,17 @@ interface WindowActions {
 }
 
 /** Creates the bar with the buttons and a label for the current window. */
-function windowBar(actions: WindowActions, label: HTMLElement): HTMLElement {
+function createWindowBar(actions: WindowActions, label: HTMLElement): HTMLElement {
   return h(
     "div",
     { class: "window", role: "group", "aria-label": "Time window" },
-    ...buttons(actions),
+    ...createButtons(actions),
     label,
     h("span", { class: "hint muted" }, "(drag to move, or use the arrow keys, + and −)"),
   );
 }
 
-function buttons(actions: WindowActions): HTMLElement[] {
+function createButtons(actions: WindowActions): HTMLElement[] {
   const button = (text: string, name: string, onclick: () => void) =>
     h("button", { type: "button", "aria-label": name, title: name, onclick }, text);
   return [
@@ -204,20 +204,20 @@ interface PointerActions {
 
 /** Dragging moves the window. The wheel zooms only with Ctrl, so that it can scroll the page. */
 function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerActions): void {
-  let last: number | null = null;
+  let lastX: number | null = null;
   // Use the capture phase, because Plot's own listeners stop the event.
   plot.addEventListener("pointerdown", (event) => {
-    if (event.button === 0 && event.pointerType === "mouse") last = event.clientX;
+    if (event.button === 0 && event.pointerType === "mouse") lastX = event.clientX;
   }, { capture: true });
   plot.addEventListener("pointermove", (event) => {
-    if (last === null || Math.abs(event.clientX - last) < 4) return;
+    if (lastX === null || Math.abs(event.clientX - lastX) < 4) return;
     plot.setPointerCapture(event.pointerId);
-    const from = last;
-    last = event.clientX;
+    const from = lastX;
+    lastX = event.clientX;
     drag(event.clientX - from);
   });
   for (const end of ["pointerup", "pointercancel"] as const) {
-    plot.addEventListener(end, () => last = null);
+    plot.addEventListener(end, () => lastX = null);
   }
   plot.addEventListener("wheel", (event) => {
     if (!event.ctrlKey) return;

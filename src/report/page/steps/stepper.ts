@@ -11,10 +11,10 @@ import { createDropdown, type Dropdown } from "../simulated/dropdown.ts";
 /** How long playback shows each step: long enough to read a sentence. */
 const STEP_MS = 1200;
 
-/** How many steps before and after the current one are listed on screen (`NEAR`) and in print. */
-const NEAR = 2;
-const BEFORE = 8;
-const AFTER = 12;
+/** How many steps before and after the current one are listed, on screen and in print. */
+const SCREEN_CONTEXT_STEPS = 2;
+const PRINTED_STEPS_BEFORE = 8;
+const PRINTED_STEPS_AFTER = 12;
 
 export interface StepperOptions<S extends Step> {
   /**
@@ -33,33 +33,36 @@ export class Stepper<S extends Step> {
   readonly element: HTMLElement;
   readonly #onStep: StepperOptions<S>["onStep"];
   readonly #slider = h("input", { type: "range", min: 0, "aria-label": "Current step" });
-  readonly #count = h("span", { class: "muted" });
+  readonly #positionLabel = h("span", { class: "muted" });
   readonly #list = h("ol");
   readonly #announcement = h("p", { class: "visually-hidden", role: "status" });
-  readonly #play = h("button", { type: "button" }, "Play");
-  readonly #violation = h("button", { type: "button", title: "Go to the next violation" });
-  readonly #process: Dropdown | null;
-  readonly #kind: Dropdown;
+  readonly #playButton = h("button", { type: "button" }, "Play");
+  readonly #violationButton = h("button", { type: "button", title: "Go to the next violation" });
+  readonly #processFilter: Dropdown | null;
+  readonly #kindFilter: Dropdown;
   #cursor = new StepCursor<S>([]);
   /** The playback timer; null while paused. */
-  #playing: number | null = null;
+  #playbackTimer: number | null = null;
 
   constructor({ names, onStep }: StepperOptions<S>) {
     this.#onStep = onStep;
-    const button = (text: string, key: string, by: number) =>
-      h("button", { type: "button", title: `Key ${key}`, onclick: () => this.step(by) }, text);
-    this.#play.addEventListener("click", () => this.#toggle());
-    this.#violation.append(h("span", { class: "alarm" }, "✗"), " Violation");
-    this.#violation.addEventListener("click", () => this.#move((cursor) => cursor.goToViolation()));
+    const button = (text: string, key: string, offset: number) =>
+      h("button", { type: "button", title: `Key ${key}`, onclick: () => this.step(offset) }, text);
+    this.#playButton.addEventListener("click", () => this.#togglePlayback());
+    this.#violationButton.append(h("span", { class: "alarm" }, "✗"), " Violation");
+    this.#violationButton.addEventListener(
+      "click",
+      () => this.#move((cursor) => cursor.goToViolation()),
+    );
     this.#slider.addEventListener(
       "input",
       () => this.#move((cursor) => cursor.seek(this.#slider.valueAsNumber)),
     );
     const filter = () => this.#move((cursor) => cursor.filter(this.#filter));
-    this.#process = names === null || names.length < 2
+    this.#processFilter = names === null || names.length < 2
       ? null
       : createDropdown("Process", "all", names, filter);
-    this.#kind = createDropdown("Show", "everything", [
+    this.#kindFilter = createDropdown("Show", "everything", [
       "without routine steps",
       "only faults and violations",
     ], filter);
@@ -70,21 +73,21 @@ export class Stepper<S extends Step> {
         "div",
         { class: "steps-tools" },
         button("◀ Back", ",", -1),
-        this.#play,
+        this.#playButton,
         button("Next ▶", ".", 1),
-        names === null ? null : this.#violation,
-        this.#kind.element,
-        this.#process?.element ?? null,
+        names === null ? null : this.#violationButton,
+        this.#kindFilter.element,
+        this.#processFilter?.element ?? null,
       ),
-      h("div", { class: "steps-slider" }, this.#slider, this.#count),
+      h("div", { class: "steps-slider" }, this.#slider, this.#positionLabel),
       this.#list,
       this.#announcement,
     );
   }
 
   get #filter() {
-    const minKind = STEP_KINDS[(this.#kind.value ?? -1) + 1]!;
-    return { process: this.#process?.value ?? null, minKind };
+    const minKind = STEP_KINDS[(this.#kindFilter.value ?? -1) + 1]!;
+    return { process: this.#processFilter?.value ?? null, minKind };
   }
 
   /**
@@ -112,8 +115,8 @@ export class Stepper<S extends Step> {
     this.#render(false);
   }
 
-  step(by: number): void {
-    this.#move((cursor) => cursor.seek(cursor.index + by));
+  step(offset: number): void {
+    this.#move((cursor) => cursor.seek(cursor.index + offset));
   }
 
   /** Handles comma and full stop on an enclosing element, as in video players. */
@@ -138,10 +141,10 @@ export class Stepper<S extends Step> {
     this.#render(true);
   }
 
-  #toggle(): void {
-    if (this.#playing !== null) return this.#pause();
-    this.#play.textContent = "Pause";
-    this.#playing = setInterval(() => this.#playNext(), STEP_MS);
+  #togglePlayback(): void {
+    if (this.#playbackTimer !== null) return this.#pause();
+    this.#playButton.textContent = "Pause";
+    this.#playbackTimer = setInterval(() => this.#playNext(), STEP_MS);
     this.#playNext();
   }
 
@@ -153,23 +156,23 @@ export class Stepper<S extends Step> {
   }
 
   #pause(): void {
-    if (this.#playing !== null) clearInterval(this.#playing);
-    this.#playing = null;
-    this.#play.textContent = "Play";
+    if (this.#playbackTimer !== null) clearInterval(this.#playbackTimer);
+    this.#playbackTimer = null;
+    this.#playButton.textContent = "Play";
   }
 
   #render(isUserAction: boolean): void {
     const { index, length, current, hasViolation } = this.#cursor;
     const count = length === 0
-      ? "no such steps"
+      ? "no matching steps"
       : `${formatCount(index + 1)} of ${formatCount(length)}`;
     const text = current === null ? count : `${formatAt(current.at)}: ${current.text}`;
     this.#slider.max = String(Math.max(0, length - 1));
     this.#slider.value = String(index);
     this.#slider.setAttribute("aria-valuetext", `${count}, ${text}`);
-    this.#count.textContent = count;
-    this.#violation.hidden = !hasViolation;
-    this.#list.replaceChildren(...this.#rows());
+    this.#positionLabel.textContent = count;
+    this.#violationButton.hidden = !hasViolation;
+    this.#list.replaceChildren(...this.#createRows());
     // Screen readers already announce the focused slider's value.
     if (isUserAction && document.activeElement !== this.#slider) {
       this.#announcement.textContent = text;
@@ -178,13 +181,20 @@ export class Stepper<S extends Step> {
   }
 
   /** Near either end of the run, the visible part shifts so that the list keeps its length. */
-  #rows(): HTMLElement[] {
+  #createRows(): HTMLElement[] {
     const { index, length } = this.#cursor;
-    const first = Math.max(0, index - BEFORE);
-    const near = Math.max(0, Math.min(index - NEAR, length - 1 - 2 * NEAR));
-    return this.#cursor.slice(first, index + AFTER + 1).map((step, i) => {
-      const distance = first + i - near;
-      return stepRow(step, first + i === index, distance >= 0 && distance <= 2 * NEAR);
+    const first = Math.max(0, index - PRINTED_STEPS_BEFORE);
+    const firstOnScreen = Math.max(
+      0,
+      Math.min(index - SCREEN_CONTEXT_STEPS, length - 1 - 2 * SCREEN_CONTEXT_STEPS),
+    );
+    return this.#cursor.slice(first, index + PRINTED_STEPS_AFTER + 1).map((step, i) => {
+      const distance = first + i - firstOnScreen;
+      return stepRow(
+        step,
+        first + i === index,
+        distance >= 0 && distance <= 2 * SCREEN_CONTEXT_STEPS,
+      );
     });
   }
 }
@@ -192,11 +202,11 @@ export class Stepper<S extends Step> {
 function stepRow(
   { at, text, kind }: Step,
   isCurrent: boolean,
-  isNear: boolean,
+  isOnScreen: boolean,
 ): HTMLElement {
   return h(
     "li",
-    { "aria-current": isCurrent ? "step" : null, class: isNear ? kind : `${kind} far` },
+    { "aria-current": isCurrent ? "step" : null, class: isOnScreen ? kind : `${kind} far` },
     h("span", { class: "muted" }, formatAt(at)),
     h("span", {}, text),
   );

@@ -11,10 +11,10 @@ const MARKS: Readonly<Record<ReportedOutcome, string>> = {
 
 /** Shows an outcome with its mark. `isPromised` emphasises it. */
 export function outcomeMark(outcome: ReportedOutcome, isPromised: boolean): HTMLElement {
-  const kind = `outcome ${outcome}${isPromised ? " promised" : ""}`;
+  const className = `outcome ${outcome}${isPromised ? " promised" : ""}`;
   return h(
     "span",
-    { class: kind },
+    { class: className },
     h("span", { class: "sign", "aria-hidden": "true" }, MARKS[outcome]),
     h("span", { class: "word" }, ` ${outcome}`),
   );

@@ -29,30 +29,30 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   views: "Members agree on each view's membership, and on what was delivered before each change",
   clock: "Each event has a later logical time than everything that could have caused it",
   liveness: "After the network heals, every process finishes in time",
-  pace: "Messages are delivered as soon as their network allows",
+  pace: "Messages are delivered as soon as the network allows",
   paxos: "View changes preserve the invariants of Paxos",
   defect: "An error inside a process that its log doesn't show",
 };
 
 /** Explains the marks on narrow screens, where they have no text beside them. */
-function explainMarks(orders: readonly OrderReport[]): string {
-  const isAnyChecked = orders.some(({ verdicts }) =>
+function describeMarks(runReports: readonly OrderReport[]): string {
+  const isAnyChecked = runReports.some(({ verdicts }) =>
     verdicts.some((verdict) => isDemanded(verdict) !== verdict.isPromised)
   );
   return `✓ holds, ✗ violated, ? inconclusive; * ${isAnyChecked ? "checked" : "promised"}.`;
 }
 
 /** Creates the table, in a box that scrolls on narrow screens. */
-export function verdictTable(orders: readonly OrderReport[]): HTMLElement {
-  const runs = orders.map(({ event }) => event);
-  const names = orderNames(orders);
+export function verdictTable(runReports: readonly OrderReport[]): HTMLElement {
+  const runs = runReports.map(({ event }) => event);
+  const names = orderNames(runReports);
   const table = h(
     "table",
     { class: "verdicts" },
     h("caption", { class: "visually-hidden" }, "Comparison of the runs"),
     h("thead", {}, row("td", "", names.map((name) => h("th", { scope: "col" }, name)))),
     h("tbody", {}, ...countRows(runs)),
-    h("tbody", {}, ...propertyRows(orders)),
+    h("tbody", {}, ...propertyRows(runReports)),
     h("tbody", {}, ...costRows(runs)),
   );
   const box = {
@@ -65,21 +65,25 @@ export function verdictTable(orders: readonly OrderReport[]): HTMLElement {
     "div",
     {},
     h("div", box, table),
-    h("p", { class: "muted legend phone-only", "aria-hidden": "true" }, explainMarks(orders)),
-    h("p", { class: "muted legend" }, legend(runs)),
+    h("p", { class: "muted legend phone-only", "aria-hidden": "true" }, describeMarks(runReports)),
+    h("p", { class: "muted legend" }, describeTerms(runs)),
   );
 }
 
 function countRows(runs: readonly RunEvent[]): HTMLElement[] {
   return [
-    cells("messages", runs, ({ messages }) => formatCount(messages)),
-    cells("rounds", runs, ({ rounds }) => formatCount(rounds)),
-    cells("rounds out of order", runs, (run) => alarm(run.roundsOutOfOrder, mayStillAgree(run))),
-    cells("lost", runs, (run) => alarm(permanentlyLost(run), mayBePending(run))),
+    metricRow("messages", runs, ({ messages }) => formatCount(messages)),
+    metricRow("rounds", runs, ({ rounds }) => formatCount(rounds)),
+    metricRow(
+      "rounds out of order",
+      runs,
+      (run) => highlightCount(run.roundsOutOfOrder, mayStillAgree(run)),
+    ),
+    metricRow("lost", runs, (run) => highlightCount(permanentlyLost(run), mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
-      ? [cells("still undelivered", runs, ({ undelivered = 0 }) => formatCount(undelivered))]
+      ? [metricRow("still undelivered", runs, ({ undelivered = 0 }) => formatCount(undelivered))]
       : []),
-    cells("duplicated", runs, ({ duplicated }) => alarm(duplicated)),
+    metricRow("duplicated", runs, ({ duplicated }) => highlightCount(duplicated)),
   ];
 }
 
@@ -87,13 +91,15 @@ function countRows(runs: readonly RunEvent[]): HTMLElement[] {
  * Returns a row for each standard property, and for any other that at least one run was checked
  * against.
  */
-function propertyRows(orders: readonly OrderReport[]): HTMLElement[] {
-  const checked = orders.flatMap(({ verdicts }) => verdicts.map(({ property }) => property));
-  return [...new Set([...REPORTED_PROPERTIES, ...checked])].map((property) =>
+function propertyRows(runReports: readonly OrderReport[]): HTMLElement[] {
+  const checkedProperties = runReports.flatMap(({ verdicts }) =>
+    verdicts.map(({ property }) => property)
+  );
+  return [...new Set([...REPORTED_PROPERTIES, ...checkedProperties])].map((property) =>
     row(
       "th",
       h("span", { title: DESCRIPTIONS[property] ?? property }, property),
-      orders.map(({ verdicts }) =>
+      runReports.map(({ verdicts }) =>
         h("td", {}, verdictCell(verdicts.find((verdict) => verdict.property === property)))
       ),
     )
@@ -106,9 +112,9 @@ function propertyRows(orders: readonly OrderReport[]): HTMLElement[] {
  */
 function verdictCell(verdict: ReportedVerdict | undefined): Child {
   if (verdict === undefined) return formatCount(null);
-  const isRequired = isDemanded(verdict);
-  const mark = outcomeMark(verdict.outcome, isRequired);
-  if (isRequired || verdict.isPromised) {
+  const isChecked = isDemanded(verdict);
+  const mark = outcomeMark(verdict.outcome, isChecked);
+  if (isChecked || verdict.isPromised) {
     mark.append(h("span", { class: "promise" }, ` ${describePropertyStatus(verdict)}`));
   }
   return mark;
@@ -120,7 +126,7 @@ function costRows(runs: readonly RunEvent[]): HTMLElement[] {
     name: string,
     isKnown: (run: RunEvent) => boolean,
     cell: (run: RunEvent) => string,
-  ): HTMLElement[] => runs.some(isKnown) ? [cells(name, runs, cell)] : [];
+  ): HTMLElement[] => runs.some(isKnown) ? [metricRow(name, runs, cell)] : [];
   const isTimed = ({ latencyMs }: RunEvent) => latencyMs !== null;
   const isCounted = ({ datagrams, messages }: RunEvent) => datagrams !== null && messages !== 0;
   return [
@@ -157,20 +163,20 @@ function costRows(runs: readonly RunEvent[]): HTMLElement[] {
 }
 
 /** Explains the terms in the table. */
-function legend(runs: readonly RunEvent[]): string {
+function describeTerms(runs: readonly RunEvent[]): string {
   const sentences = [
     "A round is a position in the delivery logs. It is out of order if at least one process delivered a " +
     "different message there.",
   ];
   if (runs.some(({ latencyMs }) => latencyMs !== null)) {
-    const isToLast = runs.every(({ latencyOf }) => latencyOf === "last-delivery");
+    const isToLastDelivery = runs.every(({ latencyOf }) => latencyOf === "last-delivery");
     sentences.push(
-      isToLast
+      isToLastDelivery
         ? "Latency is the time from multicast to the last process's delivery; p50 is the median."
         : "Latency is the time from multicast to the sender's own delivery, because clocks on " +
           "different machines are not compared; p50 is the median.",
       ...(runs.some(({ latencyMessages }) => latencyMessages !== undefined)
-        ? ["Messages that never got that far are not counted: see Latency and cost."]
+        ? ['Undelivered messages are excluded; see the section "Latency and cost".']
         : []),
     );
   }
@@ -180,7 +186,7 @@ function legend(runs: readonly RunEvent[]): string {
   return sentences.join(" ");
 }
 
-function cells(
+function metricRow(
   name: Child,
   runs: readonly RunEvent[],
   cell: (run: RunEvent) => Child,
@@ -188,12 +194,12 @@ function cells(
   return row("th", name, runs.map((run) => h("td", {}, cell(run))));
 }
 
-function row(kind: "th" | "td", name: Child, rest: readonly HTMLElement[]): HTMLElement {
-  return h("tr", {}, h(kind, kind === "th" ? { scope: "row" } : {}, name), ...rest);
+function row(kind: "th" | "td", name: Child, valueCells: readonly HTMLElement[]): HTMLElement {
+  return h("tr", {}, h(kind, kind === "th" ? { scope: "row" } : {}, name), ...valueCells);
 }
 
 /** Highlights a non-zero count, unless `isAllowed`. */
-function alarm(count: number | null, isAllowed = false): Child {
+function highlightCount(count: number | null, isAllowed = false): Child {
   const text = formatCount(count);
   return count === null || count === 0 || isAllowed ? text : h("strong", { class: "alarm" }, text);
 }
@@ -214,7 +220,7 @@ export function verdictSection(context: PageContext): HTMLElement | null {
         "div",
         {},
         ...report.summary.map((sentence) => h("p", { class: "prose" }, sentence)),
-        ...findings(context),
+        ...createFindings(context),
       ),
     ),
   );
@@ -224,11 +230,11 @@ export function verdictSection(context: PageContext): HTMLElement | null {
  * Lists the violations of all runs, with links to the diagram, and the properties that couldn't be
  * checked.
  */
-function findings(context: PageContext): HTMLElement[] {
+function createFindings(context: PageContext): HTMLElement[] {
   const names = orderNames(context.report.orders);
-  return context.orders.flatMap((order, i) => {
-    const items = order.report.verdicts.filter(isFinding)
-      .map((verdict) => finding(context, order, i, verdict));
+  return context.orders.flatMap((run, i) => {
+    const items = run.report.verdicts.filter(isFinding)
+      .map((verdict) => createFindingItem(context, run, i, verdict));
     if (items.length === 0) return [];
     return [h("h3", {}, names[i]!), h("ul", { class: "findings" }, ...items)];
   });
@@ -237,15 +243,15 @@ function findings(context: PageContext): HTMLElement[] {
 /** An inconclusive verdict is shown only if the property was required or is in the table. */
 function isFinding(verdict: ReportedVerdict): boolean {
   const { outcome, property } = verdict;
-  const shown: readonly string[] = REPORTED_PROPERTIES;
+  const tableProperties: readonly string[] = REPORTED_PROPERTIES;
   return outcome === "violated" ||
-    (outcome === "inconclusive" && (isDemanded(verdict) || shown.includes(property)));
+    (outcome === "inconclusive" && (isDemanded(verdict) || tableProperties.includes(property)));
 }
 
-function finding(
+function createFindingItem(
   context: PageContext,
-  order: LoadedOrder,
-  number: number,
+  run: LoadedOrder,
+  runIndex: number,
   verdict: ReportedVerdict,
 ): HTMLElement {
   const { property, outcome } = verdict;
@@ -257,23 +263,23 @@ function finding(
     outcomeMark(outcome, isDemanded(verdict)),
     h("span", { class: "muted" }, ` (${describePropertyStatus(verdict)}): `),
     outcome === "violated"
-      ? witness(context, order, number, verdict)
+      ? createWitnessLink(context, run, runIndex, verdict)
       : h("span", {}, sentence(verdict.reason ?? "Unknown")),
   );
 }
 
 /** Shows the description of a violation, as a button if the report contains the event. */
-function witness(
+function createWitnessLink(
   { selection }: PageContext,
-  order: LoadedOrder,
-  number: number,
+  run: LoadedOrder,
+  runIndex: number,
   verdict: ReportedVerdict,
 ): HTMLElement {
   const text = sentence(verdict.sentence ?? "Violated");
-  const index = getEventIndex(order);
+  const index = getEventIndex(run);
   const event = index === null ? NONE : eventOfVerdict(index, verdict);
   if (event === NONE) return h("span", { class: "witness" }, text);
-  const show = () => selection.select({ order: number, event, reveal: true });
+  const show = () => selection.select({ order: runIndex, event, reveal: true });
   return h("button", { type: "button", class: "witness link", onclick: show }, text);
 }
 

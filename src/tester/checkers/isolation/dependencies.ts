@@ -29,31 +29,33 @@ export interface Dependency {
 }
 
 /** The maximum number of start vertices to try in the search for the shortest cycle. */
-const STARTS_MAX = 50;
+const MAX_START_VERTICES = 50;
 
 /**
  * Finds a short cycle, in time O(E) for E dependencies. Returns null if there is none.
  *
- * @param allowsTwoRw Whether to tolerate cycles with two consecutive `rw` edges. Snapshot isolation
- * allows exactly those (Cerone and Gotsman 2018, Analysing Snapshot Isolation, theorem 4.1).
+ * @param allowsConsecutiveRw Whether to tolerate cycles with two consecutive `rw` edges. Snapshot
+ * isolation allows exactly those (Cerone and Gotsman 2018, Analysing Snapshot Isolation, theorem
+ * 4.1).
  */
 export function findCycle(
   dependencies: readonly Dependency[],
-  allowsTwoRw = false,
+  allowsConsecutiveRw = false,
 ): Dependency[] | null {
-  // Each transaction is two vertices: 2t + 1 if it was reached by an `rw` that matters, else 2t.
+  // Each transaction t is two vertices: 2t + 1 if it was reached by an `rw` edge and consecutive
+  // ones are allowed, otherwise 2t.
   const edges = new Map<number, Edge[]>();
   for (const dependency of dependencies) {
     const { from, to, kind } = dependency;
-    const isRw = allowsTwoRw && kind === "rw";
+    const isRw = allowsConsecutiveRw && kind === "rw";
     const edge = { dependency, to: 2 * to + Number(isRw) };
     edges.getOrInsertComputed(2 * from, () => []).push(edge);
-    if (allowsTwoRw && !isRw) edges.getOrInsertComputed(2 * from + 1, () => []).push(edge);
+    if (allowsConsecutiveRw && !isRw) edges.getOrInsertComputed(2 * from + 1, () => []).push(edge);
   }
   const component = findComponent(edges);
   let shortest: Dependency[] | null = null;
-  for (const start of [...component].sort((a, b) => a - b).slice(0, STARTS_MAX)) {
-    const cycle = cycleThrough(start, edges, component);
+  for (const start of [...component].sort((a, b) => a - b).slice(0, MAX_START_VERTICES)) {
+    const cycle = findShortestCycleThrough(start, edges, component);
     if (shortest === null || cycleLength(cycle) < cycleLength(shortest)) shortest = cycle;
   }
   return shortest;
@@ -103,8 +105,12 @@ function findComponent(edges: Edges): ReadonlySet<number> {
 }
 
 /** Finds the shortest cycle by breadth-first search. Links in the real-time chain have length 0. */
-function cycleThrough(start: number, edges: Edges, component: ReadonlySet<number>): Dependency[] {
-  const parents = new Map<number, readonly [from: number, by: Dependency]>();
+function findShortestCycleThrough(
+  start: number,
+  edges: Edges,
+  component: ReadonlySet<number>,
+): Dependency[] {
+  const parents = new Map<number, readonly [from: number, incoming: Dependency]>();
   for (let level = [start]; !parents.has(start);) {
     const next: number[] = [];
     for (const from of level) { // `level` grows during the iteration.
@@ -118,8 +124,8 @@ function cycleThrough(start: number, edges: Edges, component: ReadonlySet<number
   }
   const cycle: Dependency[] = [];
   for (let vertex = start; cycle.length === 0 || vertex !== start;) {
-    const [from, by] = parents.get(vertex)!;
-    cycle.push(by);
+    const [from, incoming] = parents.get(vertex)!;
+    cycle.push(incoming);
     vertex = from;
   }
   return cycle.reverse();

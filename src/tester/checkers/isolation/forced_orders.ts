@@ -20,38 +20,40 @@ export interface WriteWithReaders {
 /**
  * The number of consecutive transactions that are analysed together, which keeps the time linear.
  */
-const WINDOW = 2048;
-const WORDS = WINDOW / 32;
-const ROUNDS_MAX = 20;
+const WINDOW_SIZE = 2048;
+const WORDS_PER_BITSET = WINDOW_SIZE / 32;
+const MAX_ROUNDS = 20;
 
-const windowOf = (transaction: number) => Math.floor(transaction / WINDOW);
+const windowOf = (transaction: number) => Math.floor(transaction / WINDOW_SIZE);
 
 /** Adds the dependencies that follow from the known ones, ignoring real time. */
 export function forceOrders(history: Transactions, versions: readonly WriteWithReaders[]): void {
-  const known = Map.groupBy(
+  const dependenciesByWindow = Map.groupBy(
     history.dependencies.filter(({ from, to, kind }) =>
       kind !== "time" && kind !== "survival" && windowOf(from) === windowOf(to)
     ),
     ({ from }) => windowOf(from),
   );
   for (const [window, windowVersions] of Map.groupBy(versions, ({ write }) => windowOf(write.by))) {
-    const dependencies = known.get(window) ?? [];
+    const dependencies = dependenciesByWindow.get(window) ?? [];
     let undecided = [...Map.groupBy(windowVersions, ({ write }) => write.key).values()]
-      .flatMap((same) =>
-        same.flatMap((a) => same.flatMap((b) => a === b ? [] : [[a, b] as const]))
+      .flatMap((keyVersions) =>
+        keyVersions.flatMap((a) => keyVersions.flatMap((b) => a === b ? [] : [[a, b] as const]))
       );
-    for (let round = 0; round < ROUNDS_MAX; round++) {
+    for (let round = 0; round < MAX_ROUNDS; round++) {
       const precedes = transitiveClosure(dependencies, window);
       if (precedes === null) return; // One cycle is enough.
-      const before = history.dependencies.length;
+      const previousLength = history.dependencies.length;
       const count = undecided.length;
       undecided = undecided.filter(([earlier, { write, readers }]) => {
-        const follower = [write.by, ...readers].find((each) => precedes(earlier.write.by, each));
+        const follower = [write.by, ...readers].find((transaction) =>
+          precedes(earlier.write.by, transaction)
+        );
         if (follower !== undefined) addForcedOrder(history, earlier, write, follower);
         return follower === undefined;
       });
       if (undecided.length === count) break;
-      for (const added of history.dependencies.slice(before)) {
+      for (const added of history.dependencies.slice(previousLength)) {
         if (windowOf(added.from) === window) dependencies.push(added);
       }
     }
@@ -59,6 +61,8 @@ export function forceOrders(history: Transactions, versions: readonly WriteWithR
 }
 
 /**
+ * Records that `later` overwrote `earlier`.
+ *
  * @param follower The transaction that wrote or read the later value, and follows the earlier
  * write.
  */
@@ -73,12 +77,12 @@ function addForcedOrder(
   const reason = `(other reads put the write of ${value} before the ${
     follower === later.by ? "write" : "read"
   } of ${later.value} that n${node} was asked for ${at(requestedAt)})`;
-  const replaced = (a: string, b: string) =>
+  const explainOverwrite = (a: string, b: string) =>
     `${b} replaced the ${value} of ${a} in key ${key} with ${later.value} ${reason}`;
-  const read = (a: string, b: string) =>
+  const explainRead = (a: string, b: string) =>
     `${a} read ${value} from key ${key}, which ${b} replaced with ${later.value} ${reason}`;
-  history.addDependency(by, later.by, "forced", replaced);
-  for (const reader of readers) history.addDependency(reader, later.by, "forced", read);
+  history.addDependency(by, later.by, "forced", explainOverwrite);
+  for (const reader of readers) history.addDependency(reader, later.by, "forced", explainRead);
 }
 
 /**
@@ -89,23 +93,28 @@ function transitiveClosure(
   dependencies: readonly Dependency[],
   window: number,
 ): ((earlier: number, later: number) => boolean) | null {
-  const incoming = Map.groupBy(dependencies, ({ to }) => to % WINDOW);
-  const waiting = new Uint32Array(WINDOW);
-  for (const { from } of dependencies) waiting[from % WINDOW]!++;
-  // A bit set of successors for each transaction. It is complete once those of its direct
+  const incoming = Map.groupBy(dependencies, ({ to }) => to % WINDOW_SIZE);
+  const pendingSuccessors = new Uint32Array(WINDOW_SIZE);
+  for (const { from } of dependencies) pendingSuccessors[from % WINDOW_SIZE]!++;
+  // A bit set of successors for each transaction. A set is complete once the sets of all direct
   // successors are.
-  const bits = new Uint32Array(WINDOW * WORDS);
-  const complete = [...waiting.keys()].filter((each) => waiting[each] === 0);
+  const successorBits = new Uint32Array(WINDOW_SIZE * WORDS_PER_BITSET);
+  const complete = [...pendingSuccessors.keys()].filter((transaction) =>
+    pendingSuccessors[transaction] === 0
+  );
   for (const to of complete) { // `complete` grows during the iteration.
     for (const dependency of incoming.get(to) ?? []) {
-      const from = dependency.from % WINDOW;
-      for (let i = 0; i < WORDS; i++) bits[from * WORDS + i]! |= bits[to * WORDS + i]!;
-      bits[from * WORDS + (to >>> 5)]! |= 1 << to;
-      if (--waiting[from]! === 0) complete.push(from);
+      const from = dependency.from % WINDOW_SIZE;
+      for (let i = 0; i < WORDS_PER_BITSET; i++) {
+        successorBits[from * WORDS_PER_BITSET + i]! |= successorBits[to * WORDS_PER_BITSET + i]!;
+      }
+      successorBits[from * WORDS_PER_BITSET + (to >>> 5)]! |= 1 << to;
+      if (--pendingSuccessors[from]! === 0) complete.push(from);
     }
   }
-  if (complete.length < WINDOW) return null;
+  if (complete.length < WINDOW_SIZE) return null;
   return (earlier, later) =>
     windowOf(later) === window &&
-    (bits[earlier % WINDOW * WORDS + (later % WINDOW >>> 5)]! & 1 << later) !== 0;
+    (successorBits[earlier % WINDOW_SIZE * WORDS_PER_BITSET + (later % WINDOW_SIZE >>> 5)]! &
+        1 << later) !== 0;
 }

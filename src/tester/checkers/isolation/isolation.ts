@@ -56,13 +56,13 @@ const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
 /** Checks all levels. Those up to `claimed` are promised. */
 export function checkIsolation(
   { requests }: RunRecord,
-  of: "registers" | "lists",
+  dataType: "registers" | "lists",
   claimed: IsolationLevel,
 ): Finding[] {
   const history = new Transactions(requests);
-  if (of === "lists") inferFromLists(history);
+  if (dataType === "lists") inferFromLists(history);
   else inferFromRegisters(history);
-  addRealTime(history);
+  addRealTimeDependencies(history);
   let violation: Violation | null = null;
   return ISOLATION_LEVELS.map((property, index) => {
     violation ??= history.anomalies.get(property) ?? findCycleAt(property, history);
@@ -75,25 +75,25 @@ export function checkIsolation(
  * Orders each transaction before all that started after it ended. They are linked through a chain
  * with one vertex for each end, which takes far fewer edges than linking each pair.
  */
-function addRealTime(history: Transactions): void {
-  const { length } = history.requests;
-  const ended = [...history.succeeded()].map(([number]) => number)
+function addRealTimeDependencies(history: Transactions): void {
+  const chainStart = history.requests.length;
+  const byEndTime = [...history.succeeded()].map(([transaction]) => transaction)
     .sort((a, b) => history.endTime(a) - history.endTime(b));
-  for (const [index, number] of ended.entries()) {
+  for (const [index, transaction] of byEndTime.entries()) {
     history.addDependency(
-      number,
-      length + index,
+      transaction,
+      chainStart + index,
       "time",
       (a, b) => `${a} had ended before ${b} began`,
     );
-    history.addDependency(length + index, length + index + 1, "time", null);
+    history.addDependency(chainStart + index, chainStart + index + 1, "time", null);
   }
   let endedCount = 0;
-  for (const [number, { requestedAt }] of history.requests.entries()) {
-    while (endedCount < ended.length && history.endTime(ended[endedCount]!) < requestedAt) {
+  for (const [transaction, { requestedAt }] of history.requests.entries()) {
+    while (endedCount < byEndTime.length && history.endTime(byEndTime[endedCount]!) < requestedAt) {
       endedCount++;
     }
-    if (endedCount > 0) history.addDependency(length + endedCount - 1, number, "time", null);
+    if (endedCount > 0) history.addDependency(chainStart + endedCount - 1, transaction, "time", null);
   }
 }
 

@@ -17,35 +17,46 @@ interface Read {
 
 /** Records the dependencies, and the anomalies that need no cycle. */
 export function inferFromLists(history: Transactions): void {
-  const keys = new Map<number, Read[]>();
-  for (const [by, steps] of history.succeeded()) {
+  const readsByKey = new Map<number, Read[]>();
+  for (const [reader, steps] of history.succeeded()) {
     for (const [index, [kind, key, value]] of steps.entries()) {
       if (kind !== "r") continue;
       const list = (value ?? []) as readonly unknown[];
-      const writes = list.map((item) => history.writerOf(by, key, item));
+      const writes = list.map((item) => history.writerOf(reader, key, item));
       const read = (a: string) => `${a} read ${briefJson(list)} from key ${key}`;
       if (new Set(list).size < list.length) {
-        history.addAnomaly("read-uncommitted", [by], (a) => `${read(a)}, with an element twice`);
-      } else if (writes.every((write) => write !== null)) {
-        const others = writes.slice(0, writes.findLastIndex((write) => write.by !== by) + 1);
-        keys.getOrInsertComputed(key, () => []).push({ by, writes: others });
-        const before = steps.slice(0, index).filter(([, k]) => k === key);
-        const early = writes.find((write, i) =>
-          write.previous !== null && !writes.slice(0, i).includes(write.previous) ||
-          write.by === by && !before.some(([, , value]) => value === write.value)
+        history.addAnomaly(
+          "read-uncommitted",
+          [reader],
+          (a) => `${read(a)}, with an element twice`,
         );
-        if (early !== undefined) {
+      } else if (writes.every((write) => write !== null)) {
+        const settledWrites = writes.slice(
+          0,
+          writes.findLastIndex((write) => write.by !== reader) + 1,
+        );
+        readsByKey.getOrInsertComputed(key, () => []).push({ by: reader, writes: settledWrites });
+        const earlierSteps = steps.slice(0, index).filter(([, k]) => k === key);
+        const prematureWrite = writes.find((write, i) =>
+          write.previous !== null && !writes.slice(0, i).includes(write.previous) ||
+          write.by === reader && !earlierSteps.some(([, , value]) => value === write.value)
+        );
+        if (prematureWrite !== undefined) {
           const describe = (a: string) =>
-            `${read(a)}, where ${early.value} comes earlier than it was appended`;
-          history.addAnomaly("read-uncommitted", [...new Set([by, early.by])], describe);
-        } else if (!isInternallyConsistent(list, writes, by, before)) {
-          const describe = (a: string) => `${read(a)}, which doesn't fit its own steps before that`;
-          history.addAnomaly("snapshot-isolation", [by], describe);
+            `${read(a)}, where ${prematureWrite.value} comes earlier than it was appended`;
+          history.addAnomaly(
+            "read-uncommitted",
+            [...new Set([reader, prematureWrite.by])],
+            describe,
+          );
+        } else if (!isInternallyConsistent(list, writes, reader, earlierSteps)) {
+          const describe = (a: string) => `${read(a)}, which contradicts its own earlier steps`;
+          history.addAnomaly("snapshot-isolation", [reader], describe);
         }
       }
     }
   }
-  for (const [key, reads] of keys) orderAppends(history, key, reads);
+  for (const [key, reads] of readsByKey) orderAppends(history, key, reads);
 }
 
 /**
@@ -55,48 +66,48 @@ export function inferFromLists(history: Transactions): void {
 function isInternallyConsistent(
   list: readonly unknown[],
   writes: readonly Write[],
-  by: number,
-  before: readonly MicroOp[],
+  reader: number,
+  earlierSteps: readonly MicroOp[],
 ): boolean {
-  const lastRead = before.findLastIndex(([kind]) => kind === "r");
-  const since = before.slice(lastRead + 1).map(([, , value]) => value);
+  const lastRead = earlierSteps.findLastIndex(([kind]) => kind === "r");
+  const laterAppends = earlierSteps.slice(lastRead + 1).map(([, , value]) => value);
   const earlier = lastRead >= 0
-    ? (before[lastRead]![2] ?? []) as readonly unknown[]
-    : writes.filter((write) => write.by !== by).map(({ value }) => value);
-  const expected = [...earlier, ...since];
+    ? (earlierSteps[lastRead]![2] ?? []) as readonly unknown[]
+    : writes.filter((write) => write.by !== reader).map(({ value }) => value);
+  const expected = [...earlier, ...laterAppends];
   return list.length === expected.length && list.every((item, i) => item === expected[i]);
 }
 
 function orderAppends(history: Transactions, key: number, reads: readonly Read[]): void {
   const longest = reads.reduce((a, b) => b.writes.length > a.writes.length ? b : a);
   const formatList = ({ writes }: Read) => briefJson(writes.map(({ value }) => value));
-  const unseen = history.committedTo(key).filter((write) => !longest.writes.includes(write));
+  const unreadWrites = history.committedTo(key).filter((write) => !longest.writes.includes(write));
   const successors = (count: number) =>
-    count < longest.writes.length ? [longest.writes[count]!] : unseen;
-  for (const [index, { by, value }] of longest.writes.entries()) {
+    count < longest.writes.length ? [longest.writes[count]!] : unreadWrites;
+  for (const [index, { by: writer, value }] of longest.writes.entries()) {
     for (const next of successors(index + 1)) {
       const explain = (a: string, b: string) =>
         `${b} appended ${next.value} to key ${key} after the ${value} of ${a}`;
-      history.addDependency(by, next.by, "ww", explain);
+      history.addDependency(writer, next.by, "ww", explain);
     }
   }
   for (const read of reads) {
-    const { by, writes } = read;
+    const { by: reader, writes } = read;
     if (writes.some((write, i) => write !== longest.writes[i])) {
       const describe = (a: string, b: string) =>
         `${a} read ${formatList(read)} from key ${key}, and ${b} read ${
           formatList(longest)
         }: neither is ` +
         "a prefix of the other";
-      history.addAnomaly("read-uncommitted", [by, longest.by], describe);
+      history.addAnomaly("read-uncommitted", [reader, longest.by], describe);
       continue;
     }
     const latest = writes.at(-1);
-    if (latest !== undefined) history.readFrom(by, latest);
+    if (latest !== undefined) history.readFrom(reader, latest);
     for (const next of successors(writes.length)) {
       const explain = (a: string, b: string) =>
         `${a} read key ${key} without the ${next.value} that ${b} appended`;
-      history.addDependency(by, next.by, "rw", explain);
+      history.addDependency(reader, next.by, "rw", explain);
     }
   }
 }

@@ -22,30 +22,30 @@ interface Version {
 
 /** Records the dependencies, and the anomalies that need no cycle. */
 export function inferFromRegisters(history: Transactions): void {
-  const keys = new Map<number, Map<Write | null, Version>>();
-  const versionOf = (key: number, write: Write | null) =>
-    keys.getOrInsertComputed(key, () => new Map())
+  const versionsByKey = new Map<number, Map<Write | null, Version>>();
+  const getOrCreateVersion = (key: number, write: Write | null) =>
+    versionsByKey.getOrInsertComputed(key, () => new Map())
       .getOrInsertComputed(write, () => ({ write, readers: [], overwriters: new Set() }));
-  for (const [number, steps] of history.succeeded()) {
+  for (const [transaction, steps] of history.succeeded()) {
     for (const [index, [kind, key, value]] of steps.entries()) {
-      versionOf(key, null);
-      if (kind !== "r" || readsOwnWrite(history, number, steps, index)) continue;
-      const write = value === null ? null : history.writerOf(number, key, value);
+      getOrCreateVersion(key, null);
+      if (kind !== "r" || readsOwnWrite(history, transaction, steps, index)) continue;
+      const write = value === null ? null : history.writerOf(transaction, key, value);
       if (value !== null && write === null) continue;
-      if (write !== null) history.readFrom(number, write);
-      if (write?.isLast === false || write?.by === number) continue;
-      const { readers, overwriters } = versionOf(key, write);
-      readers.push(number);
+      if (write !== null) history.readFrom(transaction, write);
+      if (write?.isLast === false || write?.by === transaction) continue;
+      const { readers, overwriters } = getOrCreateVersion(key, write);
+      readers.push(transaction);
       const writesLater = steps.some((step, i) => i > index && step[0] === "w" && step[1] === key);
-      if (writesLater) overwriters.add(number);
+      if (writesLater) overwriters.add(transaction);
     }
   }
-  for (const [key, versions] of keys) {
+  for (const [key, versions] of versionsByKey) {
     const writes = history.committedTo(key).filter(({ isLast }) => isLast);
-    for (const write of writes) versionOf(key, write);
+    for (const write of writes) getOrCreateVersion(key, write);
     for (const version of versions.values()) orderVersion(history, key, version, writes);
   }
-  const versions = [...keys.values()].flatMap((own) => [...own.values()]);
+  const versions = [...versionsByKey.values()].flatMap((keyVersions) => [...keyVersions.values()]);
   forceOrders(history, versions.flatMap(({ write, readers }) => write ? [{ write, readers }] : []));
 }
 
@@ -55,29 +55,31 @@ export function inferFromRegisters(history: Transactions): void {
  */
 function readsOwnWrite(
   history: Transactions,
-  number: number,
+  transaction: number,
   steps: readonly MicroOp[],
   index: number,
 ): boolean {
   const [, key, value] = steps[index]!;
-  const before = steps.slice(0, index).findLast((step) => step[1] === key);
+  const previousStep = steps.slice(0, index).findLast((step) => step[1] === key);
   const read = `read ${briefJson(value)} from key ${key}`;
   if (
     steps.some((step, i) => i > index && step[0] === "w" && step[1] === key && step[2] === value)
   ) {
     history.addAnomaly(
       "read-uncommitted",
-      [number],
+      [transaction],
       (a) => `${a} ${read} before it wrote that itself`,
     );
   }
-  if (before === undefined) return false;
-  if (before[2] === value) return before[0] === "w";
-  const did = `${before[0] === "w" ? "written" : "read"} ${briefJson(before[2])}`;
+  if (previousStep === undefined) return false;
+  if (previousStep[2] === value) return previousStep[0] === "w";
+  const previousAction = `${previousStep[0] === "w" ? "written" : "read"} ${
+    briefJson(previousStep[2])
+  }`;
   history.addAnomaly(
     "snapshot-isolation",
-    [number],
-    (a) => `${a} ${read} after it had ${did} there`,
+    [transaction],
+    (a) => `${a} ${read} after it had ${previousAction} there`,
   );
   return false;
 }
@@ -90,9 +92,11 @@ function orderVersion(
   writes: readonly Write[],
 ): void {
   const { write, readers, overwriters } = version;
-  const found = write === null ? `found key ${key} empty` : `read ${write.value} from key ${key}`;
+  const readText = write === null
+    ? `found key ${key} empty`
+    : `read ${write.value} from key ${key}`;
   if (overwriters.size > 1) {
-    const describe = (a: string, b: string) => `${a} and ${b} both ${found}, and both wrote it`;
+    const describe = (a: string, b: string) => `${a} and ${b} both ${readText}, and both wrote it`;
     history.addAnomaly(
       "snapshot-isolation",
       [...overwriters].slice(0, 2),
@@ -101,33 +105,34 @@ function orderVersion(
     );
   }
   const seenAt = write === null ? -Infinity : readers.reduce(
-    (min, each) => Math.min(min, history.endTime(each)),
+    (min, reader) => Math.min(min, history.endTime(reader)),
     history.endTime(write.by),
   );
   const lastReadAt = readers.reduce(
-    (max, each) => Math.max(max, history.requests[each]!.requestedAt),
+    (max, reader) => Math.max(max, history.requests[reader]!.requestedAt),
     -1,
   );
   for (const { by, value } of writes) {
     if (by === write?.by) continue;
-    const isKnown = write === null || overwriters.has(by);
-    if (isKnown || seenAt < history.requests[by]!.requestedAt) {
-      const explain = (a: string, b: string) => `${a} ${found}, which ${b} replaced with ${value}`;
+    const isKnownSuccessor = write === null || overwriters.has(by);
+    if (isKnownSuccessor || seenAt < history.requests[by]!.requestedAt) {
+      const explain = (a: string, b: string) =>
+        `${a} ${readText}, which ${b} replaced with ${value}`;
       for (const reader of readers) {
-        history.addDependency(reader, by, isKnown ? "rw" : "time", explain);
+        history.addDependency(reader, by, isKnownSuccessor ? "rw" : "time", explain);
       }
     }
     if (write === null) continue;
-    if (isKnown) {
+    if (isKnownSuccessor) {
       history.addDependency(
         write.by,
         by,
         "ww",
-        (a, b) => `${b} ${found}, which ${a} wrote, and replaced it`,
+        (a, b) => `${b} ${readText}, which ${a} wrote, and replaced it`,
       );
     } else if (history.endTime(by) < lastReadAt) {
       const explain = (a: string, b: string) =>
-        `after ${a} had written ${value} and ended, another transaction ${found}, which ${b} ` +
+        `after ${a} had written ${value} and ended, another transaction ${readText}, which ${b} ` +
         "wrote";
       history.addDependency(by, write.by, "survival", explain);
     }

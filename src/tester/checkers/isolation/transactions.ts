@@ -50,7 +50,7 @@ export class Transactions {
       const latest = new Map<number, Write>();
       for (const [kind, key, value] of body.txn as readonly MicroOp[]) {
         if (kind === "r") continue;
-        const write = { by, key, value, previous: latest.get(key) ?? null, isLast: true };
+        const write: Write = { by, key, value, previous: latest.get(key) ?? null, isLast: true };
         if (write.previous !== null) write.previous.isLast = false;
         latest.set(key, write);
         this.#writes.getOrInsertComputed(key, () => new Map()).set(value, write);
@@ -60,8 +60,8 @@ export class Transactions {
 
   /** Yields the number and the completed steps of each successful transaction. */
   *succeeded(): Generator<readonly [number, readonly MicroOp[]]> {
-    for (const [number, { outcome, answer }] of this.requests.entries()) {
-      if (outcome === "ok") yield [number, answer!.txn as readonly MicroOp[]];
+    for (const [transaction, { outcome, answer }] of this.requests.entries()) {
+      if (outcome === "ok") yield [transaction, answer!.txn as readonly MicroOp[]];
     }
   }
 
@@ -110,8 +110,8 @@ export class Transactions {
   }
 
   /** Returns the time by which a transaction is known to have ended. */
-  endTime(number: number): number {
-    const { outcome, answeredAt } = this.requests[number]!;
+  endTime(transaction: number): number {
+    const { outcome, answeredAt } = this.requests[transaction]!;
     return outcome === "ok" ? answeredAt : Infinity;
   }
 
@@ -133,10 +133,10 @@ export class Transactions {
     level: IsolationLevel,
     involved: readonly number[],
     describe: (...names: string[]) => string,
-    kind?: string,
+    anomalyName?: string,
   ): void {
     if (!this.anomalies.has(level)) {
-      this.anomalies.set(level, this.violation(involved, describe, kind));
+      this.anomalies.set(level, this.violation(involved, describe, anomalyName));
     }
   }
 
@@ -144,16 +144,16 @@ export class Transactions {
   violation(
     involved: readonly number[],
     describe: (...names: string[]) => string,
-    kind?: string,
+    anomalyName?: string,
   ): Violation {
-    const requests = involved.map((number) => this.requests[number]!);
+    const requests = involved.map((transaction) => this.requests[transaction]!);
     const legend = requests.map(({ node, body, answer, outcome, requestedAt }, i) => {
       const steps = briefJson((outcome === "ok" ? answer! : body).txn, 120);
       return `T${i + 1} is ${steps}, sent to n${node} ${at(requestedAt)}`;
     });
     return {
       sentence: describe(...involved.map((_, i) => `T${i + 1}`)),
-      advice: [...kind === undefined ? [] : [kind], ...legend].join(". "),
+      advice: [...anomalyName === undefined ? [] : [anomalyName], ...legend].join(". "),
       requests,
     };
   }

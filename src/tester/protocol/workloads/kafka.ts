@@ -16,8 +16,7 @@ import {
 const ACTIVE_KEYS = 4;
 const SENDS_PER_KEY = 32;
 
-/** How many logs each final poll asks for. */
-const FINAL_KEYS = 8;
+const KEYS_PER_FINAL_POLL = 8;
 
 /** The next offset that a client polls, by key. */
 type Offsets = Map<string, number>;
@@ -28,13 +27,13 @@ export function kafka(random: Random): Workload {
   const finalOffsets = new Map<number, Offsets>();
   /** The logs that have been sent to. Programs may reject a whole poll that names any other. */
   const usedKeys = new Set<string>();
-  let sent = 0;
+  let nextMessage = 0;
 
   function send(): ClientOperation {
-    const active = keys.draw();
-    active.written++;
-    const key = String(active.key);
-    const msg = sent++;
+    const activeKey = keys.draw();
+    activeKey.written++;
+    const key = String(activeKey.key);
+    const msg = nextMessage++;
     return function* () {
       usedKeys.add(key);
       yield { type: "send", key, msg };
@@ -46,13 +45,13 @@ export function kafka(random: Random): Workload {
    * logs.
    */
   function consume(): ClientOperation {
-    const wanted = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
-    const isFresh = random.chance(1 / 4);
+    const assignedKeys = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
+    const restartsConsumer = random.chance(1 / 4);
     return function* (client) {
-      if (isFresh || !consumers.has(client)) {
-        const answer = yield { type: "list_committed_offsets", keys: wanted };
+      if (restartsConsumer || !consumers.has(client)) {
+        const answer = yield { type: "list_committed_offsets", keys: assignedKeys };
         const committed = (answer?.offsets ?? {}) as Readonly<Record<string, number>>;
-        consumers.set(client, new Map(wanted.map((key) => [key, committed[key] ?? 0])));
+        consumers.set(client, new Map(assignedKeys.map((key) => [key, committed[key] ?? 0])));
       }
       const offsets = consumers.get(client)!;
       const polled = yield* poll(offsets, [...offsets.keys()]);
@@ -64,11 +63,11 @@ export function kafka(random: Random): Workload {
   function* final(_client: string, node: number): OperationSteps {
     const offsets = finalOffsets.get(node) ?? new Map<string, number>();
     finalOffsets.set(node, offsets);
-    const all = [...usedKeys];
-    for (let first = 0; first < all.length; first += FINAL_KEYS) {
+    const allKeys = [...usedKeys];
+    for (let first = 0; first < allKeys.length; first += KEYS_PER_FINAL_POLL) {
       // No log has more messages than were sent, so stop even if a node keeps returning more.
-      for (let polls = 0; polls <= FINAL_KEYS * SENDS_PER_KEY; polls++) {
-        const polled = yield* poll(offsets, all.slice(first, first + FINAL_KEYS));
+      for (let polls = 0; polls <= KEYS_PER_FINAL_POLL * SENDS_PER_KEY; polls++) {
+        const polled = yield* poll(offsets, allKeys.slice(first, first + KEYS_PER_FINAL_POLL));
         if (polled === UNANSWERED) return;
         if (polled.size === 0) break;
       }

@@ -12,18 +12,18 @@
 import { type Neighbourhood, nodeName } from "../messages.ts";
 
 /** Returns the neighbours of each node, by name. */
-export function neighboursIn(kind: Neighbourhood, nodes: number): Record<string, string[]> {
-  const all = Array.from({ length: nodes }, (_, node) => node);
-  return Object.fromEntries(all.map((node) => [
+export function neighboursIn(shape: Neighbourhood, nodes: number): Record<string, string[]> {
+  const allNodes = Array.from({ length: nodes }, (_, node) => node);
+  return Object.fromEntries(allNodes.map((node) => [
     nodeName(node),
-    all.filter((other) =>
-      other !== node && areAdjacent(kind, nodes, Math.min(node, other), Math.max(node, other))
+    allNodes.filter((other) =>
+      other !== node && areAdjacent(shape, nodes, Math.min(node, other), Math.max(node, other))
     ).map(nodeName),
   ]));
 }
 
-function areAdjacent(kind: Neighbourhood, nodes: number, low: number, high: number): boolean {
-  switch (kind) {
+function areAdjacent(shape: Neighbourhood, nodes: number, low: number, high: number): boolean {
+  switch (shape) {
     case "total":
       return true;
     case "line":
@@ -33,6 +33,6 @@ function areAdjacent(kind: Neighbourhood, nodes: number, low: number, high: numb
       return high === low + side || high === low + 1 && high % side !== 0;
     }
     default:
-      return low === Math.floor((high - 1) / Number(kind.slice("tree".length)));
+      return low === Math.floor((high - 1) / Number(shape.slice("tree".length)));
   }
 }

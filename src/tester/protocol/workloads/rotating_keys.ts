@@ -15,23 +15,23 @@ export interface ActiveKey {
 
 export class RotatingKeys {
   readonly #random: Random;
-  readonly #writesMax: number;
-  readonly #active: ActiveKey[];
-  #count: number;
+  readonly #maxWrites: number;
+  readonly #activeKeys: ActiveKey[];
+  #nextKey: number;
 
-  constructor(random: Random, active: number, writesMax: number) {
+  constructor(random: Random, active: number, maxWrites: number) {
     this.#random = random;
-    this.#writesMax = writesMax;
-    this.#active = Array.from({ length: active }, (_, key) => ({ key, written: 0 }));
-    this.#count = active;
+    this.#maxWrites = maxWrites;
+    this.#activeKeys = Array.from({ length: active }, (_, key) => ({ key, written: 0 }));
+    this.#nextKey = active;
   }
 
   /** Returns a random active key. */
   draw(): ActiveKey {
-    const index = this.#random.below(this.#active.length);
-    if (this.#active[index]!.written >= this.#writesMax) {
-      this.#active[index] = { key: this.#count++, written: 0 };
+    const index = this.#random.below(this.#activeKeys.length);
+    if (this.#activeKeys[index]!.written >= this.#maxWrites) {
+      this.#activeKeys[index] = { key: this.#nextKey++, written: 0 };
     }
-    return this.#active[index]!;
+    return this.#activeKeys[index]!;
   }
 }

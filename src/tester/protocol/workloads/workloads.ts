@@ -24,16 +24,16 @@ export interface WorkloadSettings {
 const READ = singleRequest({ type: "read" });
 
 /** The largest amount that is added to a counter. */
-const DELTA_MAX = 5;
+const MAX_DELTA = 5;
 /** The maximum number of reads and writes in a transaction. */
-const TRANSACTION_MAX = 4;
+const MAX_TRANSACTION_STEPS = 4;
 /** How often a key of a store is written. */
 const WRITES_PER_KEY = 16;
 
 export function createWorkload(settings: WorkloadSettings, random: Random): Workload {
-  let count = 0;
-  const delta = () => 1 + random.below(DELTA_MAX);
-  const orRead = (write: () => RequestBody) => ({
+  let nextValue = 0;
+  const delta = () => 1 + random.below(MAX_DELTA);
+  const mixWithReads = (write: () => RequestBody) => ({
     draw: () => random.chance(1 / 2) ? singleRequest(write()) : READ,
     final: READ,
   });
@@ -41,7 +41,7 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
     case "echo":
       return {
         fields: { echo: anyField("echo") },
-        draw: () => singleRequest({ type: "echo", echo: `Please echo ${count++}` }),
+        draw: () => singleRequest({ type: "echo", echo: `Please echo ${nextValue++}` }),
       };
     case "unique-ids":
       return {
@@ -52,33 +52,33 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
       return {
         fields: { read: listField("messages") },
         setUp: { type: "topology", topology: neighboursIn(settings.neighbours, settings.nodes) },
-        ...orRead(() => ({ type: "broadcast", message: count++ })),
+        ...mixWithReads(() => ({ type: "broadcast", message: nextValue++ })),
       };
     case "multicast":
-      return multicast();
+      return createMulticastWorkload();
     case "g-set":
       return {
         fields: { read: listField("value") },
-        ...orRead(() => ({ type: "add", element: count++ })),
+        ...mixWithReads(() => ({ type: "add", element: nextValue++ })),
       };
     case "g-counter":
       return {
         fields: { read: integerField("value") },
-        ...orRead(() => ({ type: "add", delta: delta() })),
+        ...mixWithReads(() => ({ type: "add", delta: delta() })),
       };
     case "pn-counter":
       return {
         fields: { read: integerField("value") },
-        ...orRead(() => ({ type: "add", delta: random.chance(1 / 2) ? delta() : -delta() })),
+        ...mixWithReads(() => ({ type: "add", delta: random.chance(1 / 2) ? delta() : -delta() })),
       };
     case "kafka":
       return kafka(random);
     case "lin-kv":
-      return registers(random);
+      return createRegisterWorkload(random);
     case "txn-rw-register":
-      return transactions(random, "w");
+      return createTransactionWorkload(random, "w");
     case "txn-list-append":
-      return transactions(random, "append");
+      return createTransactionWorkload(random, "append");
   }
 }
 
@@ -87,7 +87,7 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
  * a defined order only if its requests are sequential, because it may handle each in a separate
  * thread.
  */
-function multicast(): Workload {
+function createMulticastWorkload(): Workload {
   const counts: number[] = [];
   function* operation(_client: string, node: number) {
     const seq = counts[node] = (counts[node] ?? 0) + 1;
@@ -97,19 +97,20 @@ function multicast(): Workload {
   return { fields: {}, draw: () => operation, final: function* () {}, isSequential: true };
 }
 
-function registers(random: Random): Workload {
+function createRegisterWorkload(random: Random): Workload {
   const keys = new RotatingKeys(random, 2, WRITES_PER_KEY);
   const { keyDoesNotExist, preconditionFailed } = ErrorCode;
   return {
     fields: { read: anyField("value") },
     results: { read: [keyDoesNotExist], cas: [keyDoesNotExist, preconditionFailed] },
     draw() {
-      const active = keys.draw();
-      const { key, written } = active;
+      const activeKey = keys.draw();
+      const { key, written } = activeKey;
       if (random.chance(1 / 2)) return singleRequest({ type: "read", key });
-      const value = ++active.written;
+      const value = ++activeKey.written;
       if (random.chance(1 / 2)) return singleRequest({ type: "write", key, value });
-      // Expect one of the latest two values, so that some succeed and some fail.
+      // Expect one of the latest two values, so that some compare-and-set requests succeed and some
+      // fail.
       return singleRequest({
         type: "cas",
         key,
@@ -120,11 +121,13 @@ function registers(random: Random): Workload {
   };
 }
 
-function transactions(random: Random, write: "w" | "append"): Workload {
+function createTransactionWorkload(random: Random, write: "w" | "append"): Workload {
   const keys = new RotatingKeys(random, 4, WRITES_PER_KEY);
   const step = () => {
-    const active = keys.draw();
-    return random.chance(1 / 2) ? ["r", active.key, null] : [write, active.key, ++active.written];
+    const activeKey = keys.draw();
+    return random.chance(1 / 2)
+      ? ["r", activeKey.key, null]
+      : [write, activeKey.key, ++activeKey.written];
   };
   const isAnswerTo = (requested: readonly unknown[], step: unknown) => {
     if (!Array.isArray(step) || step.length !== 3) return false;
@@ -147,7 +150,7 @@ function transactions(random: Random, write: "w" | "append"): Workload {
     draw: () =>
       singleRequest({
         type: "txn",
-        txn: Array.from({ length: 1 + random.below(TRANSACTION_MAX) }, step),
+        txn: Array.from({ length: 1 + random.below(MAX_TRANSACTION_STEPS) }, step),
       }),
   };
 }

@@ -11,8 +11,8 @@ export const ROW_PX = 20;
 
 /** The target width of all lanes together, and limits for one lane. */
 const LANES_PX = 360;
-const LANE_MIN_PX = 26;
-const LANE_MAX_PX = 72;
+const MIN_LANE_PX = 26;
+const MAX_LANE_PX = 72;
 
 /** The height over which a long message crosses to its receiver's side. */
 const BEND_PX = 3 * ROW_PX;
@@ -31,13 +31,13 @@ export class LaneDrawing {
   readonly #lanePx: number;
 
   constructor(report: TestRunReport) {
-    const { length } = report.lanes;
+    const laneCount = report.lanes.length;
     this.#report = report;
     this.#lanePx = Math.max(
-      LANE_MIN_PX,
-      Math.min(Math.floor(Math.min(LANES_PX, innerWidth / 3) / length), LANE_MAX_PX),
+      MIN_LANE_PX,
+      Math.min(Math.floor(Math.min(LANES_PX, innerWidth / 3) / laneCount), MAX_LANE_PX),
     );
-    this.width = length * this.#lanePx;
+    this.width = laneCount * this.#lanePx;
   }
 
   /** Returns the names of the lanes, side by side. */
@@ -54,19 +54,21 @@ export class LaneDrawing {
     const { lanes, events, faults } = this.#report;
     const height = (end - first) * ROW_PX;
     const yOf = (index: number) => (findRow(rows, index) - first + 0.5) * ROW_PX;
-    const shown = rows.slice(first, end);
-    const times = shown.map((index) => events[index]!.at);
+    const visibleEvents = rows.slice(first, end);
+    const times = visibleEvents.map((index) => events[index]!.at);
     // Draw each message once, if either of its ends is in range.
-    const messages = new Set(shown.flatMap((index) => {
+    const messages = new Set(visibleEvents.flatMap((index) => {
       const { kind, twin } = events[index]!;
       return kind === "send" ? index : kind === "arrival" ? twin ?? [] : [];
     }));
     const svg = svgElement("svg", { width: this.width, height, "aria-hidden": true });
     svg.append(
-      ...faults.flatMap((fault) => this.#fault(fault, times)),
-      ...lanes.map((_, lane) => path(`M${this.#x(lane)} 0V${height}`, { stroke: "var(--line)" })),
-      ...[...messages].flatMap((index) => this.#message(index, yOf, selected)),
-      ...shown.flatMap((index) => {
+      ...faults.flatMap((fault) => this.#drawFault(fault, times)),
+      ...lanes.map((_, lane) =>
+        path(`M${this.#laneX(lane)} 0V${height}`, { stroke: "var(--line)" })
+      ),
+      ...[...messages].flatMap((index) => this.#drawMessage(index, yOf, selected)),
+      ...visibleEvents.flatMap((index) => {
         const { kind, lane } = events[index]!;
         const color = processColor(lane);
         const style = {
@@ -74,18 +76,20 @@ export class LaneDrawing {
           "stroke-width": 1.6,
           fill: kind === "request" ? "var(--bg)" : color,
         };
-        return SHAPES[kind] ? path(`M${this.#x(lane)} ${yOf(index)}${SHAPES[kind]}`, style) : [];
+        return SHAPES[kind]
+          ? path(`M${this.#laneX(lane)} ${yOf(index)}${SHAPES[kind]}`, style)
+          : [];
       }),
     );
     return svg;
   }
 
-  #x(lane: number): number {
+  #laneX(lane: number): number {
     return (lane + 0.5) * this.#lanePx;
   }
 
-  /** @param times The times of the rows that are drawn. */
-  #fault({ kind, process, links, at, end }: FaultSpan, times: readonly number[]): SVGElement[] {
+  /** Draws the bands of a fault. `times` are the times of the rows that are drawn. */
+  #drawFault({ kind, process, links, at, end }: FaultSpan, times: readonly number[]): SVGElement[] {
     const from = times.findIndex((time) => time >= at);
     const to = times.findLastIndex((time) => time <= (end ?? Infinity));
     if (from < 0 || to < from) return [];
@@ -97,17 +101,21 @@ export class LaneDrawing {
         height: (to - from + 1) * ROW_PX,
         fill: kind === "pause" ? "url(#delayed)" : "url(#stopped)",
       });
-    if (process !== null) return [band(this.#x(process), 14)];
+    if (process !== null) return [band(this.#laneX(process), 14)];
     return links.filter(({ from, to }) => to === from + 1).map(({ from }) =>
-      band(this.#x(from + 0.5), 6)
+      band(this.#laneX(from + 0.5), 6)
     );
   }
 
-  #message(index: number, yOf: (index: number) => number, selected: number | null): SVGElement[] {
+  #drawMessage(
+    index: number,
+    yOf: (index: number) => number,
+    selected: number | null,
+  ): SVGElement[] {
     const { lane, other, twin, fate, isDuplicate } = this.#report.events[index]!;
-    const x1 = this.#x(lane);
+    const x1 = this.#laneX(lane);
     const y1 = yOf(index);
-    const target = this.#x(other as number);
+    const target = this.#laneX(other as number);
     const isSelected = selected === index || selected === twin;
     const color = processColor(lane);
     const style = {

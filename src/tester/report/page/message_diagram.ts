@@ -15,7 +15,7 @@ import type { TestRunReport } from "../test_run_report.ts";
 import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
 
 /** How many extra rows are rendered above and below the view. */
-const SPARE_ROWS = 10;
+const OVERSCAN_ROWS = 10;
 
 const HINT = "Click a row, or use the arrow keys, to see its full text.";
 
@@ -28,12 +28,16 @@ class MessageDiagram {
   readonly element: HTMLElement;
   readonly #report: TestRunReport;
   readonly #drawing: LaneDrawing;
-  readonly #hidden = new Set<EventKind>();
-  readonly #lane;
-  readonly #search = h("input", { type: "search", size: 12, oninput: () => this.#filter() });
-  readonly #count = h("output", { class: "muted" });
-  readonly #sheet = h("div", { class: "tester-sheet" });
-  readonly #view: HTMLElement;
+  readonly #hiddenKinds = new Set<EventKind>();
+  readonly #laneFilter;
+  readonly #searchInput = h("input", {
+    type: "search",
+    size: 12,
+    oninput: () => this.#applyFilter(),
+  });
+  readonly #countLabel = h("output", { class: "muted" });
+  readonly #content = h("div", { class: "tester-sheet" });
+  readonly #scrollBox: HTMLElement;
   readonly #detail = h("pre", { class: "tester-text", role: "status" }, HINT);
   /** The indices of the events that are shown. */
   #rows: readonly number[];
@@ -44,9 +48,9 @@ class MessageDiagram {
     this.#report = report;
     this.#drawing = new LaneDrawing(report);
     this.#rows = [...events.keys()];
-    this.#lane = createDropdown("Node", "all", lanes, () => this.#filter());
+    this.#laneFilter = createDropdown("Node", "all", lanes, () => this.#applyFilter());
     const hasStderr = events.some(({ kind }) => kind === "stderr");
-    this.#view = h(
+    this.#scrollBox = h(
       "div",
       {
         class: `tester-view${hasStderr ? " with-stderr" : ""}`,
@@ -54,7 +58,7 @@ class MessageDiagram {
         role: "group",
         "aria-label": "All events, from the first to the last. Arrow keys go from one to the next",
         onscroll: () => this.#draw(),
-        onkeydown: (event) => this.#press(event as KeyboardEvent),
+        onkeydown: (event) => this.#handleKey(event as KeyboardEvent),
       },
       h(
         "div",
@@ -64,53 +68,67 @@ class MessageDiagram {
         h("span", {}, "what happened"),
         hasStderr ? h("span", {}, "stderr") : null,
       ),
-      this.#sheet,
+      this.#content,
     );
-    this.#view.style.setProperty("--lanes", `${this.#drawing.width}px`);
-    this.element = h("div", {}, faultPatterns(), this.#tools(), this.#view, this.#detail, legend());
+    this.#scrollBox.style.setProperty("--lanes", `${this.#drawing.width}px`);
+    this.element = h(
+      "div",
+      {},
+      faultPatterns(),
+      this.#createControls(),
+      this.#scrollBox,
+      this.#detail,
+      createDiagramLegend(),
+    );
     let isFirst = true;
     new ResizeObserver(() => {
       this.#draw();
-      if (isFirst) this.#nextWitness();
+      if (isFirst) this.#goToNextWitness();
       isFirst = false;
-    }).observe(this.#view);
+    }).observe(this.#scrollBox);
   }
 
-  #tools(): HTMLElement {
+  #createControls(): HTMLElement {
     const { events } = this.#report;
     const boxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
       const onchange = ({ target }: Event) => {
         for (const kind of kinds) {
-          this.#hidden[(target as HTMLInputElement).checked ? "delete" : "add"](kind);
+          this.#hiddenKinds[(target as HTMLInputElement).checked ? "delete" : "add"](kind);
         }
-        this.#filter();
+        this.#applyFilter();
       };
       return h("label", {}, h("input", { type: "checkbox", checked: true, onchange }), ` ${name}`);
     });
-    const next = h("button", { type: "button", onclick: () => this.#nextWitness() });
+    const next = h("button", { type: "button", onclick: () => this.#goToNextWitness() });
     next.append(h("span", { class: "alarm" }, "✗"), " Next step of the violation");
     return h(
       "div",
       { class: "controls" },
       events.some(({ isWitness }) => isWitness) ? next : null,
-      this.#lane.element,
-      h("label", {}, "Containing ", this.#search),
+      this.#laneFilter.element,
+      h("label", {}, "Containing ", this.#searchInput),
       ...boxes,
-      this.#count,
+      this.#countLabel,
     );
   }
 
   /** Applies the filter, keeping the scroll position in time. */
-  #filter(): void {
-    const middle = Math.floor((this.#view.scrollTop + this.#view.clientHeight / 2) / ROW_PX);
+  #applyFilter(): void {
+    const middle = Math.floor(
+      (this.#scrollBox.scrollTop + this.#scrollBox.clientHeight / 2) / ROW_PX,
+    );
     const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
-    const filter = { hidden: this.#hidden, lane: this.#lane.value, search: this.#search.value };
+    const filter = {
+      hidden: this.#hiddenKinds,
+      lane: this.#laneFilter.value,
+      search: this.#searchInput.value,
+    };
     this.#rows = filterRows(this.#report, filter);
     this.#draw();
     this.#centre(this.#rows.findLastIndex((index) => index <= anchor));
   }
 
-  #nextWitness(): void {
+  #goToNextWitness(): void {
     const witnesses = this.#rows.filter((index) => this.#report.events[index]!.isWitness);
     const next = witnesses.find((index) => index > (this.#selected ?? -1)) ?? witnesses[0];
     if (next === undefined) return;
@@ -118,15 +136,17 @@ class MessageDiagram {
     this.#centre(this.#rows.indexOf(next));
   }
 
-  #press(event: KeyboardEvent): void {
+  #handleKey(event: KeyboardEvent): void {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step === undefined) return;
     event.preventDefault();
-    const top = Math.ceil(this.#view.scrollTop / ROW_PX);
+    const top = Math.ceil(this.#scrollBox.scrollTop / ROW_PX);
     const current = this.#rows.indexOf(this.#selected ?? -1);
     const row = Math.max(0, Math.min(current < 0 ? top : current + step, this.#rows.length - 1));
     if (this.#rows.length > 0) this.#select(this.#rows[row]!);
-    if (row < top || (row + 2) * ROW_PX > this.#view.scrollTop + this.#view.clientHeight) {
+    if (
+      row < top || (row + 2) * ROW_PX > this.#scrollBox.scrollTop + this.#scrollBox.clientHeight
+    ) {
       this.#centre(row);
     }
   }
@@ -135,8 +155,8 @@ class MessageDiagram {
     const { lanes, events } = this.#report;
     const event = events[index]!;
     const twin = events[event.twin ?? -1];
-    const took = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
-    const suffix = event.kind === "send" ? `; it arrives${took}` : took;
+    const durationText = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
+    const suffix = event.kind === "send" ? `; it arrives${durationText}` : durationText;
     this.#selected = index;
     this.#detail.textContent =
       `${formatAt(event.at)}: ${eventHeading(lanes, event)}${twin ? suffix : ""}\n` +
@@ -145,31 +165,31 @@ class MessageDiagram {
   }
 
   #centre(row: number): void {
-    this.#view.scrollTop = row * ROW_PX - this.#view.clientHeight / 2;
+    this.#scrollBox.scrollTop = row * ROW_PX - this.#scrollBox.clientHeight / 2;
     this.#draw();
   }
 
   #draw(): void {
-    const { length } = this.#rows;
-    this.#sheet.style.height = `${length * ROW_PX}px`;
-    const { scrollTop, clientHeight } = this.#view;
-    const first = Math.max(0, Math.min(length, Math.floor(scrollTop / ROW_PX)) - SPARE_ROWS);
-    const end = Math.min(length, Math.ceil((scrollTop + clientHeight) / ROW_PX) + SPARE_ROWS);
+    const rowCount = this.#rows.length;
+    this.#content.style.height = `${rowCount * ROW_PX}px`;
+    const { scrollTop, clientHeight } = this.#scrollBox;
+    const first = Math.max(0, Math.min(rowCount, Math.floor(scrollTop / ROW_PX)) - OVERSCAN_ROWS);
+    const end = Math.min(rowCount, Math.ceil((scrollTop + clientHeight) / ROW_PX) + OVERSCAN_ROWS);
     const part = h(
       "div",
       { class: "tester-part" },
-      ...this.#rows.slice(first, end).map((index) => this.#row(index)),
+      ...this.#rows.slice(first, end).map((index) => this.#createRow(index)),
       this.#drawing.draw(this.#rows, first, end, this.#selected),
     );
     part.style.top = `${first * ROW_PX}px`;
-    this.#sheet.replaceChildren(part);
-    const all = this.#report.events.length;
-    this.#count.textContent = `${length < all ? `${formatCount(length)} of ` : ""}${
-      formatCount(all)
+    this.#content.replaceChildren(part);
+    const totalCount = this.#report.events.length;
+    this.#countLabel.textContent = `${rowCount < totalCount ? `${formatCount(rowCount)} of ` : ""}${
+      formatCount(totalCount)
     } events`;
   }
 
-  #row(index: number): HTMLElement {
+  #createRow(index: number): HTMLElement {
     const { lanes, events } = this.#report;
     const event = events[index]!;
     const isSelected = index === this.#selected || event.twin === this.#selected;
@@ -195,7 +215,7 @@ class MessageDiagram {
   }
 }
 
-function legend(): HTMLElement {
+function createDiagramLegend(): HTMLElement {
   return createLegend([
     { icon: lineIcon("var(--fg)", "none"), text: "message, in the colour of its sender" },
     { icon: lineIcon("var(--fg)", "5 3"), text: "duplicated by the network" },

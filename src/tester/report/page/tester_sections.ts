@@ -1,5 +1,6 @@
 /** The sections of a test run's report: its verdict, its messages, and their cost. */
 
+import { sumBy } from "../../../base/sum.ts";
 import * as Plot from "@observablehq/plot";
 import {
   capitalize,
@@ -19,19 +20,26 @@ import { requestTable } from "../run_summary.ts";
 import type { TestRunReport } from "../test_run_report.ts";
 import { messageDiagram } from "./message_diagram.ts";
 
-const ROW_PX = 130;
+const FACET_HEIGHT_PX = 130;
 
-/** Creates the chart, with one row for each type of request. */
-function requestChart({ requests, faults, summary }: TestRunReport): Chart {
+/**
+ * Creates a chart of each request's latency over time, with a row for each request type and the
+ * faults in the background.
+ */
+function createRequestChart({ requests, faults, summary }: TestRunReport): Chart {
   const types = summary.requests.map(({ type }) => type);
   const [min, max] = logDomain(requests.flatMap(([, , ms]) => ms ? [ms] : []));
   // Unanswered requests are drawn above all others.
   const dots = requests.map(([type, at, ms, outcome]) => (
     { type, at: at / 1000, ms: ms === null ? 2 * max : Math.max(ms, min), outcome }
   ));
-  const endS = Math.max(...dots.map(({ at }) => at), 0.001);
+  const endSeconds = Math.max(...dots.map(({ at }) => at), 0.001);
   const spans = faults.map(({ kind, at, end }) => (
-    { kind, from: Math.min(at / 1000, endS), to: Math.min((end ?? Infinity) / 1000, endS) }
+    {
+      kind,
+      from: Math.min(at / 1000, endSeconds),
+      to: Math.min((end ?? Infinity) / 1000, endSeconds),
+    }
   ));
   const channels = { x: "at", y: "ms", fy: "type" } as const;
   return createChart({
@@ -46,12 +54,12 @@ function requestChart({ requests, faults, summary }: TestRunReport): Chart {
     draw: (width) =>
       Plot.plot({
         width,
-        height: 50 + ROW_PX * types.length,
+        height: 50 + FACET_HEIGHT_PX * types.length,
         style: PLOT_STYLE,
         marginLeft: 64,
         marginRight: 14,
         marginTop: 20,
-        x: { domain: [0, endS], label: null, tickFormat: (s: number) => `${s} s` },
+        x: { domain: [0, endSeconds], label: null, tickFormat: (s: number) => `${s} s` },
         y: { type: "log", domain: [min, 2 * max], label: null, axis: null },
         fy: { domain: types, axis: null, padding: 0.2 },
         marks: [
@@ -158,10 +166,7 @@ function messageSection(testRun: TestRunReport): HTMLElement {
 function costSection(testRun: TestRunReport): HTMLElement | null {
   const { summary, statsText, requests } = testRun;
   if (requests.length === 0) return null;
-  const requestCount = summary.requests.reduce(
-    (sum, { asked: requestCount }) => sum + requestCount,
-    0,
-  );
+  const requestCount = sumBy(summary.requests, ({ asked }) => asked);
   const types = Object.entries(summary.messageTypes)
     .map(([type, count]) => [type, formatCount(count), formatAverage(count, requestCount)]);
   const table = (caption: string, header: readonly string[], rows: readonly string[][]) =>
@@ -178,6 +183,6 @@ function costSection(testRun: TestRunReport): HTMLElement | null {
       table("Requests", ...requestTable(summary)),
       table("Messages between nodes", ["type", "sent", "per request"], types),
     ),
-    requestChart(testRun).element,
+    createRequestChart(testRun).element,
   );
 }
