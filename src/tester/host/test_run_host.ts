@@ -113,7 +113,7 @@ class TestRunHost {
     const { stop } = this.#hooks;
     const onAbort = () => this.#finished.resolve();
     const inspections = setInterval(() => {
-      this.#clock.now(); // Otherwise the clock would mistake an idle run for a stall.
+      this.#clock.now(); // Otherwise the clock would treat an idle run as a stall.
       this.#reaper.list();
     }, INSPECTION_INTERVAL_MS);
     stop.addEventListener("abort", onAbort);

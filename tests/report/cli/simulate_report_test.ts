@@ -172,7 +172,7 @@ ioTest(
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/nowhere/run.html`;
-      const complaint = `--report: Cannot write ${file}: no such file or folder`;
-      await ORDER.refuses(`--swarm --runs forever --report ${file}`, complaint);
+      const message = `--report: Cannot write ${file}: no such file or folder`;
+      await ORDER.refuses(`--swarm --runs forever --report ${file}`, message);
     }),
 );

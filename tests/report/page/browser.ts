@@ -104,9 +104,9 @@ export class TestBrowser implements AsyncDisposable {
       await this.#page.mouse.move(0, 0);
       await this.#page.goto("about:blank");
     }
-    const complaints = this.#errors.splice(0);
+    const errors = this.#errors.splice(0);
     this.#requests.length = 0;
-    assert.deepEqual(complaints, [], "the page logged errors");
+    assert.deepEqual(errors, [], "the page logged errors");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -117,7 +117,7 @@ const WRONG_LOGS: [script: Script, verdict: RegExp][] = [
   [log().ask(1, poll(0), msgs([20, 2], [10, 1])), /^order: .* after offset 20/],
   [log().ask(1, poll(11), msgs([10, 1])), /^order: .* asked to start at 11/],
   [log().ask(0, send(5), { offset: 15 }), /^order: .* next message at 15/],
-  [log().ask(1, poll(0), msgs([20, 2])), /^completeness: n0 put 1 at offset 10 .* n1 left it out/],
+  [log().ask(1, poll(0), msgs([20, 2])), /^completeness: n0 put 1 at offset 10 .* n1 omitted it/],
   [
     log().ask(1, COMMIT).ask(2, LIST, { offsets: { 0: 21 } }),
     /^resumption: .* committed offset 20/,

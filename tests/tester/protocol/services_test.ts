@@ -23,7 +23,7 @@ Deno.test("lin-kv reads, writes and compares, with any JSON for keys and values"
 Deno.test("seq-kv may be stale, but no node goes back, on any key, or misses its own write", () => {
   const store = services()["seq-kv"];
   const random = new Random(2);
-  // Write i has the value i. What a node reads tells how far it has come at least.
+  // Write i has the value i, so a read gives a lower bound on how many writes the node has seen.
   const keyOf = [-1];
   const reached = [0, 0, 0];
   let stale = 0;

@@ -37,7 +37,7 @@ class MatrixSection {
   readonly #container = h("div");
   /** Shown if columns are narrower than a pixel. */
   readonly #tooManyRoundsNote = h("span", { class: "muted", hidden: true }, TOO_MANY_ROUNDS);
-  readonly #status = h("p", { class: "matrix-words", role: "status" });
+  readonly #status = h("p", { class: "matrix-status", role: "status" });
   readonly #compareSelect: HTMLSelectElement;
   readonly #narrowButton = this.#createZoomButton(
     "−",

@@ -49,7 +49,11 @@ Deno.test("a filter keeps the cursor's time", () => {
   walk.filter({ process: null, minKind: "normal" });
   assert.deepEqual([shown(), walk.current!.at], [[1, 2, 4], 1]);
   walk.filter({ process: 7, minKind: "fault" });
-  assert.deepEqual([shown(), walk.current!.at], [[4], 4], "what is about all concerns everybody");
+  assert.deepEqual(
+    [shown(), walk.current!.at],
+    [[4], 4],
+    "a step that concerns all processes passes every process filter",
+  );
 });
 
 Deno.test("steps with the same time keep their order", () => {
