@@ -153,7 +153,7 @@ if (import.meta.main) {
   await startUp();
   if (isGuard(Deno.args)) await runGuardAndExit(Deno.args);
   if (isProbe(Deno.args)) await runProbeAndExit();
-  // Imported late, so that a guard doesn't load it, and SIGUSR1 is ignored early.
+  // Imported late, so that a guard process doesn't load it and SIGUSR1 is ignored early.
   const { runToExit } = await import("./src/app/cli/program.ts");
   await runToExit(COMMANDS, Deno.args);
 }

@@ -20,13 +20,13 @@ export function formatAddress({ host, port }: Address): string {
 }
 
 /** An IPv6 literal in brackets, or a name or IPv4 literal; then a nonzero port. */
-const ADDRESS = /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9._-]{1,253})):([1-9]\d{0,4})$/;
+const ADDRESS_PATTERN = /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9._-]{1,253})):([1-9]\d{0,4})$/;
 const MAX_PORT = 65_535;
 
 /** The inverse of {@linkcode formatAddress}. Returns null if the text isn't a valid destination. */
 export function readAddress(text: string): Address | null {
-  const [, ipv6, other, digits] = ADDRESS.exec(text) ?? [];
-  const host = ipv6 ?? other;
+  const [, ipv6, nameOrIpv4, digits] = ADDRESS_PATTERN.exec(text) ?? [];
+  const host = ipv6 ?? nameOrIpv4;
   const port = Number(digits);
   return host === undefined || port > MAX_PORT ? null : { host, port };
 }
@@ -43,9 +43,9 @@ export function isUnspecified(host: string): boolean {
  * Returns the address at which others reach a socket bound to `listening`, given `--advertise`. An
  * advertised port 0 stands for the socket's port.
  */
-export function advertisedAddress(listening: Address, advertise: Address | undefined): Address {
-  if (advertise === undefined) return listening;
-  return { host: advertise.host, port: advertise.port || listening.port };
+export function advertisedAddress(listenAddress: Address, advertise: Address | undefined): Address {
+  if (advertise === undefined) return listenAddress;
+  return { host: advertise.host, port: advertise.port || listenAddress.port };
 }
 
 /** Returns the wildcard address of `host`'s family. */

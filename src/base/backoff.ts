@@ -34,7 +34,7 @@ export class Backoff {
 /** A polled timer that is due immediately, and then after each delay of a {@linkcode Backoff}. */
 export class RetryTimer {
   readonly #backoff: Backoff;
-  #at: Millis = -Infinity;
+  #dueAt: Millis = -Infinity;
 
   constructor(initialMs: Millis, maxMs: Millis) {
     this.#backoff = new Backoff(initialMs, maxMs);
@@ -42,19 +42,19 @@ export class RetryTimer {
 
   /** When the timer is due; -Infinity means immediately. */
   get at(): Millis {
-    return this.#at;
+    return this.#dueAt;
   }
 
   /** Returns whether the timer is due, and if so schedules the next retry. */
   due(now: Millis): boolean {
-    if (now < this.#at) return false;
-    this.#at = now + this.#backoff.next();
+    if (now < this.#dueAt) return false;
+    this.#dueAt = now + this.#backoff.next();
     return true;
   }
 
   /** Makes the timer due immediately and resets its delay. */
   restart(): void {
-    this.#at = -Infinity;
+    this.#dueAt = -Infinity;
     this.#backoff.reset();
   }
 }

@@ -10,7 +10,7 @@
  *
  * const TABLE_FULL = new CoveragePoint("the table was full");
  * TABLE_FULL.hit();
- * console.assert(TABLE_FULL.times === 1);
+ * console.assert(TABLE_FULL.hits === 1);
  * ```
  */
 
@@ -19,8 +19,8 @@ export class CoveragePoint {
   readonly what: string;
   #hits = 0;
 
-  constructor(what: string) {
-    this.what = what;
+  constructor(description: string) {
+    this.what = description;
   }
 
   get hits(): number {

@@ -1,4 +1,7 @@
-/** The summary of its deliveries that a process reports if it keeps no journal. */
+/**
+ * The summary of deliveries that a process reports if it keeps no journal. The field names are part
+ * of the wire format.
+ */
 
 import type { Millis, ProcessId } from "./process.ts";
 
@@ -20,7 +23,7 @@ export interface SenderSummary {
   readonly skips: number;
   /** Duplicate deliveries. */
   readonly repeated: number;
-  /** Deliveries so far behind the highest that they may be either late or duplicates. */
+  /** Deliveries so far behind `highest` that the digest can't tell late from duplicate. */
   readonly unplaced: number;
 }
 

@@ -42,9 +42,9 @@ export class DueQueue<Item> {
    * Adds an item. Among items due at the same time, the lowest rank comes first; by default, that
    * is the one added first.
    */
-  push(due: number, item: Item, rank = this.#nextRank++): void {
-    assert(!Number.isNaN(due), "an item is due at a point in time");
-    const entry = { due, rank, item };
+  push(dueAt: number, item: Item, rank = this.#nextRank++): void {
+    assert(!Number.isNaN(dueAt), "an item is due at a point in time");
+    const entry = { due: dueAt, rank, item };
     const heap = this.#heap;
     let index = heap.length;
     while (index > 0) {

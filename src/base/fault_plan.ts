@@ -7,20 +7,18 @@
 
 import type { Millis, ProcessId } from "./process.ts";
 
-/** A fault at a point in time. */
 export interface PlannedMoment {
   readonly process: ProcessId;
   readonly atMs: Millis;
 }
 
-/** A fault that lasts for an interval. */
 export interface PlannedInterval {
   readonly process: ProcessId;
   readonly fromMs: Millis;
   readonly untilMs: Millis;
 }
 
-/** A network partition for an interval. */
+/** A temporary network partition. */
 export interface PlannedCut {
   /**
    * At least two disjoint sides, each cut off from the others. A process on no side can reach every
@@ -43,7 +41,6 @@ export interface FaultPlan {
   readonly cuts: readonly PlannedCut[];
 }
 
-/** No faults. */
 export const NO_PLAN: FaultPlan = { crashes: [], restarts: [], stops: [], cuts: [] };
 
 /** Returns the restart that follows a crash, or undefined if the crash is permanent. */
@@ -55,8 +52,8 @@ export function restartAfter(
 }
 
 /** Whether a partition separates two processes. */
-export function separates({ parts }: PlannedCut, one: ProcessId, other: ProcessId): boolean {
-  const own = parts.find((part) => part.includes(one));
-  const theirs = parts.find((part) => part.includes(other));
-  return own !== undefined && theirs !== undefined && own !== theirs;
+export function separates({ parts }: PlannedCut, a: ProcessId, b: ProcessId): boolean {
+  const sideOfA = parts.find((part) => part.includes(a));
+  const sideOfB = parts.find((part) => part.includes(b));
+  return sideOfA !== undefined && sideOfB !== undefined && sideOfA !== sideOfB;
 }

@@ -21,13 +21,13 @@ export function canonicalJson(value: unknown): string {
   });
 }
 
-/** Formats a value as JSON, truncated to `length` characters. */
-export function briefJson(value: unknown, length = 80): string {
-  return truncate(JSON.stringify(value) ?? "nothing", length);
+/** Formats a value as JSON, truncated to `maxLength` characters. */
+export function briefJson(value: unknown, maxLength = 80): string {
+  return truncate(JSON.stringify(value) ?? "nothing", maxLength);
 }
 
-/** Truncates text to `length` characters, without splitting a surrogate pair. */
-export function truncate(text: string, length: number): string {
-  if (text.length <= length) return text;
-  return `${text.slice(0, length - 3).replace(/[\ud800-\udbff]$/, "")}...`;
+/** Truncates text to `maxLength` characters, without splitting a surrogate pair. */
+export function truncate(text: string, maxLength: number): string {
+  if (text.length <= maxLength) return text;
+  return `${text.slice(0, maxLength - 3).replace(/[\ud800-\udbff]$/, "")}...`;
 }

@@ -16,7 +16,7 @@ export interface PathState {
   readonly roundTripMs: Millis | null;
   /** The average goodput of this process's stream since it started. */
   readonly bytesPerSecond: number;
-  /** The estimated loss rate. */
+  /** The estimated loss rate. The name is part of the wire and JSON formats. */
   readonly lostRate: number;
   /** The largest datagram size in use. */
   readonly datagramBytes: number;
@@ -30,7 +30,7 @@ export function isThrottled({ limitedBy }: PathState): boolean {
 }
 
 /**
- * A process that is busy for this fraction of the time can hardly go faster. Three processes that
+ * A process that is busy for this fraction of the time counts as CPU-bound. Three processes that
  * send flat out on two cores reach 65 to 82 %, because they wait for each other.
  */
 export const BUSY_RATE = 0.6;
@@ -43,7 +43,7 @@ export interface RunPath extends PathState {
 
 /** Rounds a path's measurements for display and storage. */
 export function roundPath<P extends PathState>(path: P): P {
-  const round = (value: number, parts: number) => Math.round(value * parts) / parts;
+  const round = (value: number, scale: number) => Math.round(value * scale) / scale;
   return {
     ...path,
     roundTripMs: path.roundTripMs === null ? null : round(path.roundTripMs, 1000),
@@ -53,21 +53,21 @@ export function roundPath<P extends PathState>(path: P): P {
 }
 
 /**
- * Finds the one member that limits all other senders. A stream goes to every member, so a single
- * slow one is enough. Its own outgoing paths may be slow too.
+ * Finds the member that limits all other senders. Each stream goes to every member, so one slow
+ * receiver throttles them all. That member's outgoing paths may be throttled too.
  *
  * @returns Null unless exactly one member fits.
  */
 export function findBottleneck(paths: readonly RunPath[]): ProcessId | null {
-  const slow = paths.filter(isThrottled);
+  const throttledPaths = paths.filter(isThrottled);
   const senders = new Set(paths.filter(isUsed).map(({ from }) => from));
-  const found = [...new Set(slow.map(({ to }) => to))].filter((process) =>
-    slow.every(({ from, to }) => from === process || to === process) &&
+  const candidates = [...new Set(throttledPaths.map(({ to }) => to))].filter((process) =>
+    throttledPaths.every(({ from, to }) => from === process || to === process) &&
     [...senders].every((sender) =>
-      sender === process || slow.some(({ from, to }) => from === sender && to === process)
+      sender === process || throttledPaths.some(({ from, to }) => from === sender && to === process)
     )
   );
-  return found.length === 1 ? found[0]! : null;
+  return candidates.length === 1 ? candidates[0]! : null;
 }
 
 function isUsed({ bytesPerSecond }: RunPath): boolean {

@@ -1,4 +1,4 @@
-/** Types shared by all protocols: participants and units. */
+/** Basic types shared by all protocols: process IDs, time and orders. */
 
 /** A process of the group: its index in the member list, from 0. */
 export type ProcessId = number;

@@ -16,8 +16,8 @@
 
 import { splitMix64, Xoshiro128 } from "./xoshiro128.ts";
 
-const TWO_32 = 2 ** 32;
-const TWO_MINUS_53 = 2 ** -53;
+const TWO_POW_32 = 2 ** 32;
+const TWO_POW_MINUS_53 = 2 ** -53;
 
 /** Creates a stream's generator from its seed words. */
 export type MakeGenerator = (words: readonly number[]) => Xoshiro128;
@@ -25,7 +25,7 @@ export type MakeGenerator = (words: readonly number[]) => Xoshiro128;
 /** A stream of random numbers fully determined by its seed words. Not for secrets. */
 export class Random {
   /** Forks start from these words, so earlier draws don't affect them. */
-  readonly #words: readonly number[];
+  readonly #seedWords: readonly number[];
   readonly #makeGenerator: MakeGenerator;
   readonly #generator: Xoshiro128;
 
@@ -37,9 +37,9 @@ export class Random {
    * @throws {RangeError} if the list is empty, or a word is not a safe integer.
    */
   constructor(seed: number | readonly number[], makeGenerator = seededGenerator) {
-    this.#words = typeof seed === "number" ? [seed] : [...seed];
+    this.#seedWords = typeof seed === "number" ? [seed] : [...seed];
     this.#makeGenerator = makeGenerator;
-    this.#generator = makeGenerator(this.#words);
+    this.#generator = makeGenerator(this.#seedWords);
   }
 
   /** An integer from 0 to 2^32 - 1. */
@@ -51,7 +51,7 @@ export class Random {
   float(): number {
     const high = this.#generator.next() >>> 5;
     const low = this.#generator.next() >>> 6;
-    return (high * 0x4000000 + low) * TWO_MINUS_53;
+    return (high * 0x4000000 + low) * TWO_POW_MINUS_53;
   }
 
   /**
@@ -61,13 +61,13 @@ export class Random {
    * @throws {RangeError} if the bound is not an integer from 1 to 2^32.
    */
   below(bound: number): number {
-    if (!(Number.isInteger(bound) && bound >= 1 && bound <= TWO_32)) {
+    if (!(Number.isInteger(bound) && bound >= 1 && bound <= TWO_POW_32)) {
       throw new RangeError(`The bound must be an integer from 1 to 2^32, not ${bound}`);
     }
     for (;;) {
-      const drawn = this.#generator.next();
-      const result = drawn % bound;
-      if (drawn - result <= TWO_32 - bound) return result;
+      const sample = this.#generator.next();
+      const result = sample % bound;
+      if (sample - result <= TWO_POW_32 - bound) return result;
     }
   }
 
@@ -98,14 +98,14 @@ export class Random {
   }
 
   /**
-   * An exponentially distributed number with the given mean: the time from one event to the next
-   * of a Poisson process.
+   * An exponentially distributed number with the given mean: the time from one event to the next of
+   * a Poisson process.
    *
-   * Von Neumann's comparison method, which needs no logarithm: von Neumann, Various Techniques
-   * Used in Connection with Random Digits, 1951; analysed in Forsythe, Mathematics of Computation
-   * 26(120), 1972. Numbers are drawn while they fall. The length of the falling run that begins
-   * with x is odd with probability e^-x: then x is the fractional part; otherwise the integer part
-   * grows by 1. It takes e²/(e - 1) = 4.3 numbers on average.
+   * Von Neumann's comparison method, which needs no logarithm: von Neumann, Various Techniques Used
+   * in Connection with Random Digits, 1951; analysed in Forsythe, Mathematics of Computation
+   * 26(120), 1972. Numbers are drawn as long as they decrease. A decreasing run that starts with x
+   * has odd length with probability e^-x. In that case x is the fractional part; otherwise the
+   * integer part grows by 1. A sample takes e²/(e - 1) = 4.3 numbers on average.
    *
    * @throws {RangeError} If the mean is negative or not finite.
    */
@@ -113,15 +113,15 @@ export class Random {
     if (!(mean >= 0 && mean < Infinity)) {
       throw new RangeError(`A mean is 0 or more and finite, not ${mean}`);
     }
-    for (let whole = 0;; whole++) {
+    for (let integerPart = 0;; integerPart++) {
       const first = this.float();
       let previous = first;
-      let isOdd = true;
+      let isRunLengthOdd = true;
       for (let next = this.float(); next < previous; next = this.float()) {
         previous = next;
-        isOdd = !isOdd;
+        isRunLengthOdd = !isRunLengthOdd;
       }
-      if (isOdd) return mean * (whole + first);
+      if (isRunLengthOdd) return mean * (integerPart + first);
     }
   }
 
@@ -133,20 +133,20 @@ export class Random {
    */
   fork(...labels: readonly number[]): Random {
     if (labels.length === 0) throw new RangeError("A fork needs a label");
-    return new Random([...this.#words, ...labels], this.#makeGenerator);
+    return new Random([...this.#seedWords, ...labels], this.#makeGenerator);
   }
 }
 
-/** The generator that seed words determine. */
+/** Creates the generator for a list of seed words. */
 export function seededGenerator(words: readonly number[]): Xoshiro128 {
-  return Xoshiro128.seeded(mix(words));
+  return Xoshiro128.seeded(mixSeedWords(words));
 }
 
 /**
  * Combines all words into one 64-bit seed. A single word is its own seed. Each further word is
  * XORed with the scrambled seed so far, which is a bijection in every word.
  */
-function mix(words: readonly number[]): bigint {
+function mixSeedWords(words: readonly number[]): bigint {
   let seed: bigint | undefined;
   for (const word of words) {
     if (!Number.isSafeInteger(word)) throw new RangeError(`A seed is a safe integer, not ${word}`);

@@ -24,10 +24,10 @@ export interface TableOptions {
   readonly maxWidth?: number;
 }
 
-const GAP = "  ";
+const COLUMN_GAP = "  ";
 // ANSI styles take no space on the screen.
 // deno-lint-ignore no-control-regex
-const STYLE = /\x1b\[[\d;]*m/g;
+const ANSI_STYLE = /\x1b\[[\d;]*m/g;
 
 /**
  * Formats a table: one line for the header and one for each row, with two spaces between columns
@@ -41,47 +41,48 @@ export function formatTable(
   rows: readonly (readonly string[])[],
   options: TableOptions = {},
 ): string {
-  const widths = header.map(width);
+  const widths = header.map(displayWidth);
   for (const row of rows) {
     if (row.length > header.length) throw new RangeError("A row has more cells than the header");
     for (const [column, cell] of row.entries()) {
       if (/[\r\n]/.test(cell)) throw new RangeError("A cell has a line break in it");
-      widths[column] = Math.max(widths[column] ?? 0, width(cell));
+      widths[column] = Math.max(widths[column] ?? 0, displayWidth(cell));
     }
   }
-  const right = new Set(options.alignRight);
-  const layOut = (
+  const rightAligned = new Set(options.alignRight);
+  const formatRow = (
     row: readonly string[],
-    part: readonly number[],
+    columns: readonly number[],
     style = (text: string) => text,
   ) =>
-    part.map((column) => {
+    columns.map((column) => {
       const cell = row[column] ?? "";
-      const padding = " ".repeat(widths[column]! - width(cell));
-      const styled = cell === "" ? "" : style(cell);
-      return right.has(column) ? padding + styled : styled + padding;
-    }).join(GAP).trimEnd();
-  return splitColumns(widths, options.maxWidth ?? Infinity).map((part) =>
-    [layOut(header, part, options.styleHeader), ...rows.map((row) => layOut(row, part))].join("\n")
+      const padding = " ".repeat(widths[column]! - displayWidth(cell));
+      const styledCell = cell === "" ? "" : style(cell);
+      return rightAligned.has(column) ? padding + styledCell : styledCell + padding;
+    }).join(COLUMN_GAP).trimEnd();
+  return splitColumns(widths, options.maxWidth ?? Infinity).map((columns) =>
+    [formatRow(header, columns, options.styleHeader), ...rows.map((row) => formatRow(row, columns))]
+      .join("\n")
   ).join("\n\n");
 }
 
 /** Splits the columns into parts that fit. Each part starts with column 0. */
 function splitColumns(widths: readonly number[], maxWidth: number): number[][] {
   const parts = [[0]];
-  let used = widths[0]!;
+  let usedWidth = widths[0]!;
   for (let column = 1; column < widths.length; column++) {
-    const wanted = GAP.length + widths[column]!;
-    if (used + wanted > maxWidth && parts.at(-1)!.length > 1) {
+    const neededWidth = COLUMN_GAP.length + widths[column]!;
+    if (usedWidth + neededWidth > maxWidth && parts.at(-1)!.length > 1) {
       parts.push([0]);
-      used = widths[0]!;
+      usedWidth = widths[0]!;
     }
     parts.at(-1)!.push(column);
-    used += wanted;
+    usedWidth += neededWidth;
   }
   return parts;
 }
 
-function width(cell: string): number {
-  return [...cell.replace(STYLE, "")].length;
+function displayWidth(cell: string): number {
+  return [...cell.replace(ANSI_STYLE, "")].length;
 }

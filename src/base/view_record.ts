@@ -2,12 +2,12 @@
 
 import type { Millis, ProcessId } from "./process.ts";
 
-/** A view that a process installed. */
+/** A view that a process installed. The field names are part of the wire and log formats. */
 export interface ViewRecord {
-  /** The number of events in the journal at that time. */
+  /** The number of events in the journal when the view was installed. */
   readonly after: number;
   /**
-   * How many of the last of those events are deliveries that this process missed and received by
+   * How many of those events, at the end, are deliveries that this process missed and received by
    * state transfer. Their times are unknown.
    */
   readonly restored: number;
@@ -23,7 +23,7 @@ export interface ViewRecord {
 }
 
 /**
- * Why a member is no longer in the group: it left gracefully, its process exited, or it fell
- * silent.
+ * Why a member is no longer in the group: it left gracefully, its process exited ("ended"), or it
+ * timed out ("silent"). The values are part of the wire and log formats.
  */
 export type Departure = "left" | "ended" | "silent";

@@ -5,7 +5,7 @@ import type { OutputOptions } from "./options.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
 /**
- * Maps working command lines to short descriptions. A line omits `mpcomm`, has no quotes, and
+ * Maps example command lines to short descriptions. A line omits `mpcomm`, has no quotes, and
  * separates its arguments by single spaces.
  */
 export type Examples = Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   readonly usage: readonly string[];
   /** The paragraphs of the help. */
   readonly description: readonly string[];
-  /** The tests check that these parse. */
+  /** The tests check that every example parses. */
   readonly examples: Examples;
   /** Whether the command writes its own data to stdout. */
   readonly takesStdout?: boolean;
@@ -31,7 +31,6 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   run(options: Options, terminal: Terminal, table: CommandTable): Promise<number>;
 }
 
-/** An entry in the command table. */
 export interface CommandEntry {
   /** One line for the list of all commands. */
   readonly brief: string;

@@ -14,7 +14,7 @@ export const EXIT_USAGE = 2;
 export const EXIT_VIOLATED = 3;
 
 /** The exit codes and their meanings, for the help. */
-export const EXIT_CODES: readonly (readonly [code: string, means: string])[] = [
+export const EXIT_CODES: readonly (readonly [code: string, meaning: string])[] = [
   ["0", "success"],
   ["1", "failure that a retry may fix, or an injected bug that wasn't caught"],
   ["2", "wrong usage or a bad file, which a retry can't fix"],

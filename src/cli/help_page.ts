@@ -10,12 +10,12 @@ export interface HelpLayout {
   readonly colors: boolean;
 }
 
-const WIDTH_MIN = 60;
-const WIDTH_MAX = 100;
+const MIN_WIDTH = 60;
+const MAX_WIDTH = 100;
 
 /** Returns the width of a page. It is capped, because long lines are hard to read. */
 export function pageWidth({ width }: HelpLayout): number {
-  return Math.max(WIDTH_MIN, Math.min(width, WIDTH_MAX));
+  return Math.max(MIN_WIDTH, Math.min(width, MAX_WIDTH));
 }
 
 export function heading(title: string, { colors }: HelpLayout): string {
@@ -34,10 +34,10 @@ export function commandList(
   table: CommandTable,
   layout: HelpLayout,
 ): string {
-  const column = Math.max(...names.map((name) => name.length));
+  const nameWidth = Math.max(...names.map((name) => name.length));
   return [
     heading("Commands", layout),
-    ...names.map((name) => `  ${name.padEnd(column)}  ${table[name]?.brief}`),
+    ...names.map((name) => `  ${name.padEnd(nameWidth)}  ${table[name]?.brief}`),
   ].join("\n");
 }
 
@@ -56,9 +56,10 @@ export function seeAlso(commandLines: readonly string[], layout: HelpLayout): st
   const rows: string[] = [];
   for (const line of commandLines) {
     const row = rows.at(-1);
-    const longer = `${row}, ${line}`;
-    if (row !== undefined && indent + longer.length < pageWidth(layout)) rows.splice(-1, 1, longer);
-    else rows.push(line);
+    const extendedRow = `${row}, ${line}`;
+    if (row !== undefined && indent + extendedRow.length < pageWidth(layout)) {
+      rows.splice(-1, 1, extendedRow);
+    } else rows.push(line);
   }
   if (rows.length === 0) return "";
   return `${heading(title, layout)} ${rows.join(`,\n${" ".repeat(indent)}`)}`;
@@ -74,10 +75,10 @@ export function joinBlocks(blocks: readonly string[]): string {
 }
 
 /** JSON output must not depend on the terminal. */
-const PLAIN: HelpLayout = { width: 80, colors: false };
+const JSON_LAYOUT: HelpLayout = { width: 80, colors: false };
 
 /** Prints a page on stdout, even with `--quiet`, since the user asked for it. */
-export function printHelp(terminal: Terminal, page: (layout: HelpLayout) => string): void {
-  if (terminal.json) terminal.event({ event: "help", page: `${page(PLAIN)}\n` });
-  else terminal.result(page({ width: terminal.width, colors: terminal.colors }));
+export function printHelp(terminal: Terminal, formatPage: (layout: HelpLayout) => string): void {
+  if (terminal.json) terminal.event({ event: "help", page: `${formatPage(JSON_LAYOUT)}\n` });
+  else terminal.result(formatPage({ width: terminal.width, colors: terminal.colors }));
 }

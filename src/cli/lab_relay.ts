@@ -21,7 +21,7 @@ export interface LabTerminal {
 
 /** Control messages to the lab. */
 export type RelayMessage =
-  /** The processes may be started. */
+  /** The lab may start the processes. The value "ring" is part of the wire format. */
   | { readonly type: "ring" }
   /** The live page is being served. */
   | { readonly type: "live" }
@@ -47,48 +47,49 @@ export function isRelayed(): boolean {
 export function relayedStreams(): Streams | null {
   const labTerminal = readLabTerminal();
   if (labTerminal === null) return null;
-  const sink = (kind: "stdout" | "stderr") => ({
+  const createSink = (kind: "stdout" | "stderr") => ({
     isTerminal: () => labTerminal[kind],
     writeSync: (bytes: Uint8Array) => {
-      send(kind, bytes);
+      sendFrames(kind, bytes);
       return bytes.length;
     },
   });
   return {
     stdin: { isTerminal: () => false, read: (buffer) => Deno.stdin.read(buffer) },
-    stdout: sink("stdout"),
-    stderr: sink("stderr"),
+    stdout: createSink("stdout"),
+    stderr: createSink("stderr"),
     columns: () => labTerminal.columns,
   };
 }
 
 export function sendToLab(message: RelayMessage): void {
-  send("message", new TextEncoder().encode(JSON.stringify(message)));
+  sendFrames("message", new TextEncoder().encode(JSON.stringify(message)));
 }
 
 export function sendReportToLab(html: string): void {
   sendToLab({ type: "file", name: REPORT_NAME });
-  send("data", new TextEncoder().encode(html));
+  sendFrames("data", new TextEncoder().encode(html));
   sendToLab({ type: "end" });
 }
 
-/**
- * Sends the files of a folder to the lab, in a folder called `name`. The file called `last` is
- * sent last.
- */
-export async function sendFolderToLab(folder: string, name: string, last: string): Promise<void> {
+/** Sends the files of a folder to the lab, in a folder called `name`, with `lastFile` last. */
+export async function sendFolderToLab(
+  folder: string,
+  name: string,
+  lastFile: string,
+): Promise<void> {
   const files = Array.from(Deno.readDirSync(folder)).filter(({ isFile }) => isFile)
-    .map((entry) => entry.name).filter((file) => file !== last);
-  for (const entry of [...files.toSorted(), last]) {
+    .map((entry) => entry.name).filter((file) => file !== lastFile);
+  for (const entry of [...files.toSorted(), lastFile]) {
     sendToLab({ type: "file", name: `${name}/${entry}` });
     using file = await Deno.open(`${folder}/${entry}`);
-    for await (const bytes of file.readable) send("data", bytes);
+    for await (const bytes of file.readable) sendFrames("data", bytes);
     sendToLab({ type: "end" });
   }
 }
 
 /** @throws {Deno.errors.BrokenPipe} if the lab has closed the pipe. */
-function send(kind: FrameKind, bytes: Uint8Array): void {
+function sendFrames(kind: FrameKind, bytes: Uint8Array): void {
   if (bytes.length === 0) return;
   if (!writeFully(Deno.stdout, encodeFrames(kind, bytes))) throw new Deno.errors.BrokenPipe();
 }

@@ -8,8 +8,8 @@
  * bob      [::1]:7002       # another comment
  * ```
  *
- * `typed_files` describes the other accepted formats. This module is in the `cli` layer because
- * names and addresses have the same syntax as on the command line.
+ * See config_files/config_file.ts for the other accepted formats. This module is in the `cli` layer
+ * because names and addresses have the same syntax as on the command line.
  */
 
 import { type Address, formatAddress, isUnspecified } from "../base/address.ts";
@@ -35,7 +35,7 @@ const MAX_FILE_BYTES = 2 ** 20;
 /** The default limit on a group's size. */
 export const MEMBERS_MAX = 200;
 
-const MEMBERS = new FileSchema({
+const MEMBERS_SCHEMA = new FileSchema({
   fields: {
     name: ["node", "machine", "peer", "member", "process", "id"]
       .flatMap((word) => [word, `${word} name`, `${word} id`]),
@@ -60,21 +60,21 @@ const MEMBERS = new FileSchema({
 
 type MemberEntry = Entry<"name" | "address" | "host" | "port">;
 
-/** Matches text that can't be a name. */
-const ADDRESS = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
+/** Matches text that must be an address rather than a name. */
+const ADDRESS_PATTERN = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
 
 /**
- * Reads a file of at most `max` members.
+ * Reads a members file.
  *
  * @throws {SyntaxError} with file and line, if the file is malformed.
  * @throws {Error} naming the file, if it can't be read.
  */
 export async function loadMembers(
   path: string,
-  max = MEMBERS_MAX,
+  maxMembers = MEMBERS_MAX,
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
-  return await parseMembers(await readTextFile(path, MAX_FILE_BYTES), path, max, warn);
+  return await parseMembers(await readTextFile(path, MAX_FILE_BYTES), path, maxMembers, warn);
 }
 
 /**
@@ -88,28 +88,28 @@ export async function loadMembers(
 export async function parseMembers(
   text: string,
   fileName: string,
-  max = MEMBERS_MAX,
+  maxMembers = MEMBERS_MAX,
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
   const members: GroupMember[] = [];
-  const taken = new Map<string, GroupMember & { readonly line: number }>(); // By name and by address.
-  let first: RawMember | undefined;
+  const seenMembers = new Map<string, GroupMember & { readonly line: number }>(); // By name and by address.
+  let firstMember: RawMember | undefined;
   const check = (entry: MemberEntry) => validateMember(parseRawMember(entry), new Map());
-  for (const entry of await readEntries(text, fileName, MEMBERS, { check, warn })) {
+  for (const entry of await readEntries(text, fileName, MEMBERS_SCHEMA, { check, warn })) {
     const member = inContext(`${fileName}:${entry.line}`, () => {
       const raw = parseRawMember(entry);
-      first ??= raw;
+      firstMember ??= raw;
       // A line such as `lab1 ada 5000` is ambiguous, so all lines must use the same order.
-      if (raw.isNameFirst !== first.isNameFirst) {
-        const what = raw.isNameFirst ? "name" : "address";
-        const difference = `unlike line ${first.line}, this has the ${what} first`;
+      if (raw.isNameFirst !== firstMember.isNameFirst) {
+        const leadingField = raw.isNameFirst ? "name" : "address";
+        const difference = `unlike line ${firstMember.line}, this has the ${leadingField} first`;
         throw new SyntaxError(`${difference}: write NAME HOST:PORT on all lines`);
       }
-      return validateMember(raw, taken);
+      return validateMember(raw, seenMembers);
     });
     members.push(member);
-    if (members.length > max) {
-      throw new SyntaxError(`${fileName}:${entry.line}: a group has at most ${max} members`);
+    if (members.length > maxMembers) {
+      throw new SyntaxError(`${fileName}:${entry.line}: a group has at most ${maxMembers} members`);
     }
   }
   if (members.length === 0) throw new SyntaxError(`${fileName}: lists no members`);
@@ -137,21 +137,24 @@ function parseRawMember(entry: MemberEntry): RawMember {
   const { line } = entry;
   if (port !== undefined) return { name, address: `${location} ${port}`, isNameFirst: true, line };
   if (/^\d+$/.test(location)) {
-    throw new SyntaxError(`expected ${MEMBERS.expected}, found ${quote(entry.text)}`);
+    throw new SyntaxError(`expected ${MEMBERS_SCHEMA.expected}, found ${quote(entry.text)}`);
   }
   const parts = location.split(/[\s,;]+/);
-  const [other, ...more] = parts.filter((word) => !/^\d+$/.test(word));
-  if (!ADDRESS.test(name) || other === undefined || more.length > 0 || ADDRESS.test(other)) {
+  const [candidateName, ...extraWords] = parts.filter((word) => !/^\d+$/.test(word));
+  if (
+    !ADDRESS_PATTERN.test(name) || candidateName === undefined || extraWords.length > 0 ||
+    ADDRESS_PATTERN.test(candidateName)
+  ) {
     return { name, address: location, isNameFirst: true, line };
   }
-  const rest = parts.filter((word) => word !== other);
-  return { name: other, address: [name, ...rest].join(" "), isNameFirst: false, line };
+  const rest = parts.filter((word) => word !== candidateName);
+  return { name: candidateName, address: [name, ...rest].join(" "), isNameFirst: false, line };
 }
 
-/** Validates a member and adds it to `taken`. Throws if its name or address is already there. */
+/** Validates a member and adds it to `seenMembers`. Throws on a duplicate name or address. */
 function validateMember(
   raw: RawMember,
-  taken: Map<string, GroupMember & { readonly line: number }>,
+  seenMembers: Map<string, GroupMember & { readonly line: number }>,
 ): GroupMember {
   const name = parseName(raw.name);
   const address = parseLenientAddress(raw.address);
@@ -160,22 +163,24 @@ function validateMember(
       `${address.host} isn't an address that others can send to: write the machine's own address`,
     );
   }
-  const sameName = taken.get(name);
-  if (sameName !== undefined) {
-    throw new SyntaxError(`${name} is already on line ${sameName.line}`);
+  const nameOwner = seenMembers.get(name);
+  if (nameOwner !== undefined) {
+    throw new SyntaxError(`${name} is already on line ${nameOwner.line}`);
   }
   const formatted = formatAddress(address);
   const addressKey = ` ${formatted.toLowerCase().replace(/^localhost:/, "127.0.0.1:")}`;
-  const sameAddress = taken.get(addressKey);
-  if (sameAddress !== undefined) {
-    const other = formatAddress(sameAddress.address);
-    const same = other.toLowerCase() === formatted.toLowerCase() ? "" : `the same as ${other}, `;
+  const addressOwner = seenMembers.get(addressKey);
+  if (addressOwner !== undefined) {
+    const earlierAddress = formatAddress(addressOwner.address);
+    const aliasNote = earlierAddress.toLowerCase() === formatted.toLowerCase()
+      ? ""
+      : `the same as ${earlierAddress}, `;
     throw new SyntaxError(
-      `${formatted} is ${same}the address of ${sameAddress.name} on line ${sameAddress.line}`,
+      `${formatted} is ${aliasNote}the address of ${addressOwner.name} on line ${addressOwner.line}`,
     );
   }
   const member = { name, address };
-  taken.set(name, { ...member, line: raw.line });
-  taken.set(addressKey, { ...member, line: raw.line });
+  seenMembers.set(name, { ...member, line: raw.line });
+  seenMembers.set(addressKey, { ...member, line: raw.line });
   return member;
 }

@@ -28,11 +28,11 @@ export function renamed(name: OptionName, ...aliases: OptionName[]): RenamedOpti
 
 /** Declares a mandatory option. */
 export function required<T>(
-  declared: DeclaredName,
+  declaredName: DeclaredName,
   value: ValueParser<"sync", T>,
   description: string,
 ) {
-  return withAliases(declared, (name) =>
+  return withAliases(declaredName, (name) =>
     option(name, value, {
       description: [text(description)],
       errors: { missing: [text(`${name} is missing`)] },
@@ -44,18 +44,18 @@ export function maybe<T>(name: DeclaredName, value: ValueParser<"sync", T>, desc
   return optional(valueOption(name, value, description));
 }
 
-/** Declares an option with a default. The help shows the default, or `shown` instead. */
+/** Declares an option with a default. The help shows the default as `defaultText`. */
 export function defaulted<T>(
   name: DeclaredName,
   value: ValueParser<"sync", T>,
   fallback: NoInfer<T>,
   description: string,
-  shown = value.format(fallback),
+  defaultText = value.format(fallback),
 ) {
   return withDefault<"sync", T, unknown, T>(
     valueOption(name, value, description),
     () => fallback,
-    { message: [text(shown)] },
+    { message: [text(defaultText)] },
   );
 }
 
@@ -87,25 +87,30 @@ export interface OutputOptions {
 
 /** Declares a Boolean flag. If it gets a list of names, the help shows all of them. */
 export function toggle(
-  declared: readonly [OptionName, ...OptionName[]] | RenamedOption,
+  declaredName: readonly [OptionName, ...OptionName[]] | RenamedOption,
   description: string,
 ) {
-  const flag = (...names: [OptionName, ...OptionName[]]) =>
+  const createFlag = (...names: [OptionName, ...OptionName[]]) =>
     option(...names, {
       description: [text(description)],
       errors: {
         unexpectedValue: (value) => [text(`${names.at(-1)} takes no value, got ${quote(value)}`)],
       },
     });
-  return "aliases" in declared ? withAliases(declared, flag) : flag(...declared);
+  return "aliases" in declaredName
+    ? withAliases(declaredName, createFlag)
+    : createFlag(...declaredName);
 }
 
 function valueOption<T>(
-  declared: DeclaredName,
+  declaredName: DeclaredName,
   value: ValueParser<"sync", T>,
   description: string,
 ) {
-  return withAliases(declared, (name) => option(name, value, { description: [text(description)] }));
+  return withAliases(
+    declaredName,
+    (name) => option(name, value, { description: [text(description)] }),
+  );
 }
 
 /**
@@ -113,11 +118,11 @@ function valueOption<T>(
  * from the help, so an alias is replaced with the standard name just before parsing.
  */
 function withAliases<T, State>(
-  declared: DeclaredName,
+  declaredName: DeclaredName,
   create: (name: OptionName) => Parser<"sync", T, State>,
 ): Parser<"sync", T, State> {
-  if (typeof declared === "string") return create(declared);
-  const { name, aliases } = declared;
+  if (typeof declaredName === "string") return create(declaredName);
+  const { name, aliases } = declaredName;
   const parser = create(name);
   const parse = parser.parse.bind(parser);
   return Object.assign(parser, {

@@ -22,17 +22,17 @@ export function parseOptions<Options extends OutputOptions>(
 ): Options {
   const result = parse(command.parser, args);
   if (!result.success) {
-    const known = [...documentedNames(command), ...subcommands];
-    throw new UsageError(formatParseError(result.error, known, command.foreignOptions ?? {}));
+    const knownNames = [...documentedNames(command), ...subcommands];
+    throw new UsageError(formatParseError(result.error, knownNames, command.foreignOptions ?? {}));
   }
   command.check?.(result.value, args);
   return result.value;
 }
 
 /** Returns a hint such as ` (did you mean "lab"?)` if `word` resembles a known one, or else "". */
-export function didYouMean(word: string, known: Iterable<string>): string {
-  const [similar] = findSimilar(word, known, { maxDistance: 2 });
-  return similar === undefined ? "" : ` (did you mean ${quote(similar)}?)`;
+export function didYouMean(word: string, knownNames: Iterable<string>): string {
+  const [suggestion] = findSimilar(word, knownNames, { maxDistance: 2 });
+  return suggestion === undefined ? "" : ` (did you mean ${quote(suggestion)}?)`;
 }
 
 /** Returns the names to suggest for a typo, which excludes the aliases of renamed options. */
@@ -46,34 +46,36 @@ type ForeignOptions = NonNullable<Command["foreignOptions"]>;
 /** Formats Optique's message in this program's style: on one line, without a full stop. */
 function formatParseError(
   message: Message,
-  known: readonly string[],
-  foreign: ForeignOptions,
+  knownNames: readonly string[],
+  foreignOptions: ForeignOptions,
 ): string {
   const [first, second] = message;
   if (
     first?.type === "text" && first.text.startsWith("Unexpected option or argument") &&
     second?.type === "value"
   ) {
-    return describeUnexpected(second.value, known, foreign);
+    return describeUnexpected(second.value, knownNames, foreignOptions);
   }
   return oneLine(message.map(describeTerm).join("")).replace(/\.$/, "");
 }
 
 function describeUnexpected(
   word: string,
-  known: readonly string[],
-  foreign: ForeignOptions,
+  knownNames: readonly string[],
+  foreignOptions: ForeignOptions,
 ): string {
   const name = optionName(word);
-  if (Object.hasOwn(foreign, name)) return `unknown option ${quote(name)}: ${foreign[name]}`;
+  if (Object.hasOwn(foreignOptions, name)) {
+    return `unknown option ${quote(name)}: ${foreignOptions[name]}`;
+  }
   if (!word.startsWith("-")) {
-    if (known.includes(word)) {
+    if (knownNames.includes(word)) {
       return `unexpected argument ${quote(word)}: it must come before the options`;
     }
-    const commands = known.filter((candidate) => !candidate.startsWith("-"));
+    const commands = knownNames.filter((candidate) => !candidate.startsWith("-"));
     return `unexpected argument ${quote(word)}${didYouMean(word, commands)}`;
   }
-  const options = known.filter((candidate) => candidate.startsWith("--"));
+  const options = knownNames.filter((candidate) => candidate.startsWith("--"));
   return `unknown option ${quote(name)}${didYouMean(name, options)}`;
 }
 

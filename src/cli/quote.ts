@@ -1,6 +1,6 @@
 /** Sanitizes untrusted text for one-line messages and for the terminal. */
 
-const QUOTED_LENGTH_MAX = 80;
+const MAX_QUOTED_LENGTH = 80;
 // Control characters, including C1, and the two separators that count as line breaks.
 // deno-lint-ignore no-control-regex
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
@@ -13,30 +13,30 @@ const INVISIBLE = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u20
 /**
  * A group's secret. It can reach a message if the secret file is passed as another kind of file.
  */
-const SECRET = /(mpcomm-secret-)[\w-]+/g;
+const SECRET_PATTERN = /(mpcomm-secret-)[\w-]+/g;
 
 /**
  * Credentials in a NATS URL. They can reach a message if a mistyped or misplaced URL is parsed as a
  * file or an option.
  */
-const LOGIN_IN_WORD = /\b((?:nats|tls)[:/]{2,}).*@/gis;
-const LOGIN_IN_SENTENCE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
+const CREDENTIALS_IN_ARGUMENT = /\b((?:nats|tls)[:/]{2,}).*@/gis;
+const CREDENTIALS_IN_MESSAGE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
 
 /** Redacts the credentials of NATS URLs in a message. */
 export function redactLogins(message: string): string {
-  return message.replace(LOGIN_IN_SENTENCE, "$1…@");
+  return message.replace(CREDENTIALS_IN_MESSAGE, "$1…@");
 }
 
 /**
  * Quotes text on one line. Truncates long text, escapes unprintable characters and redacts secrets.
  */
 export function quote(text: string): string {
-  const shown = text.replace(SECRET, "$1…").replace(LOGIN_IN_WORD, "$1…@");
-  const characters = [...shown];
-  const cut = characters.length <= QUOTED_LENGTH_MAX
-    ? shown
-    : `${characters.slice(0, QUOTED_LENGTH_MAX - 1).join("")}…`;
-  return JSON.stringify(cut).replace(UNPRINTABLE, escapeCharacter)
+  const redacted = text.replace(SECRET_PATTERN, "$1…").replace(CREDENTIALS_IN_ARGUMENT, "$1…@");
+  const characters = [...redacted];
+  const truncated = characters.length <= MAX_QUOTED_LENGTH
+    ? redacted
+    : `${characters.slice(0, MAX_QUOTED_LENGTH - 1).join("")}…`;
+  return JSON.stringify(truncated).replace(UNPRINTABLE, escapeCharacter)
     .replace(INVISIBLE, escapeCharacter);
 }
 
@@ -68,7 +68,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\
  * return), or any other character outside printable ASCII.
  */
 // deno-lint-ignore no-control-regex
-const OWN_OR_UNSAFE = /(\x1b\[[0-9;]*[mK]|[\n\r\t])|[^\x20-\x7e]/g;
+const ALLOWED_OR_UNSAFE = /(\x1b\[[0-9;]*[mK]|[\n\r\t])|[^\x20-\x7e]/g;
 /** Matches an incomplete escape sequence at the end of a chunk. */
 // deno-lint-ignore no-control-regex
 const PARTIAL_ESCAPE = /\x1b(\[[0-9;]{0,16})?$/;
@@ -95,27 +95,31 @@ function escapeCharacter(character: string): string {
 export class TerminalSanitizer {
   readonly #decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   readonly #encoder = new TextEncoder();
-  #rest = "";
+  #partialEscape = "";
 
   /** Consumes a chunk and returns the bytes that can be printed so far. */
   push(bytes: Uint8Array): Uint8Array {
-    const text = this.#rest + this.#decoder.decode(bytes, { stream: true });
+    const text = this.#partialEscape + this.#decoder.decode(bytes, { stream: true });
     const end = PARTIAL_ESCAPE.exec(text)?.index ?? text.length;
-    this.#rest = text.slice(end);
+    this.#partialEscape = text.slice(end);
     const sanitized = text.slice(0, end)
-      .replace(OWN_OR_UNSAFE, (match, own?: string) => own ?? printable(match));
+      .replace(ALLOWED_OR_UNSAFE, (match, allowed?: string) => allowed ?? printable(match));
     return this.#encoder.encode(sanitized);
   }
 }
 
 /**
- * Formats names as `alice`, `alice and bob` or `alice, bob and carol`. Beyond `max` names, the list
+ * Formats names as `alice`, `alice and bob` or `alice, bob and carol`. Beyond `maxNames`, the list
  * ends with `and 12 others`.
  */
-export function nameList(names: readonly string[], max = 8): string {
-  const shown = names.slice(0, max).map(printable);
-  const rest = names.length - shown.length;
-  if (rest > 0) return `${shown.join(", ")} and ${rest} ${rest === 1 ? "other" : "others"}`;
-  const last = shown.pop() ?? "nobody";
-  return shown.length === 0 ? last : `${shown.join(", ")} and ${last}`;
+export function nameList(names: readonly string[], maxNames = 8): string {
+  const listedNames = names.slice(0, maxNames).map(printable);
+  const omittedCount = names.length - listedNames.length;
+  if (omittedCount > 0) {
+    return `${listedNames.join(", ")} and ${omittedCount} ${
+      omittedCount === 1 ? "other" : "others"
+    }`;
+  }
+  const last = listedNames.pop() ?? "nobody";
+  return listedNames.length === 0 ? last : `${listedNames.join(", ")} and ${last}`;
 }

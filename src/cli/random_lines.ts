@@ -1,4 +1,4 @@
-/** Generates random chat lines as a Poisson process, like the original program. */
+/** Generates random chat lines as a Poisson process. */
 
 import type { Millis } from "../base/process.ts";
 import type { Random } from "../base/random.ts";
@@ -15,14 +15,14 @@ const WORDS = [
   "umber", "valley", "velvet", "violet", "walnut", "water", "willow", "window", "winter",
 ] as const;
 
-const WORDS_MIN = 1;
-const WORDS_MAX = 5;
+const MIN_WORDS = 1;
+const MAX_WORDS = 5;
 
 /**
- * Lines later than this, because the machine slept or the process was suspended, are skipped rather
- * than sent in a burst.
+ * Lines that are overdue by more than this, as after a suspend, are skipped rather than sent in a
+ * burst.
  */
-const LATE_MS: Millis = 1000;
+const MAX_LATENESS_MS: Millis = 1000;
 
 /** Generates lines at exponentially distributed intervals until it is stopped. */
 export class ChatGenerator {
@@ -31,7 +31,7 @@ export class ChatGenerator {
   readonly #clock: LinkClock;
   readonly #generate: (random: Random) => string;
   #meanIntervalMs: Millis = Infinity;
-  #due: Millis = 0;
+  #dueAt: Millis = 0;
   /** Invariant: set exactly while the generator is running. */
   #timer: LinkTimer | undefined;
 
@@ -72,20 +72,20 @@ export class ChatGenerator {
   }
 
   #schedule(from: Millis): void {
-    this.#due = from + this.#random.exponential(this.#meanIntervalMs);
-    const afterMs = Math.max(0, this.#due - this.#clock.now());
-    this.#timer = this.#clock.startTimer(() => this.#onTimer(), afterMs);
+    this.#dueAt = from + this.#random.exponential(this.#meanIntervalMs);
+    const delayMs = Math.max(0, this.#dueAt - this.#clock.now());
+    this.#timer = this.#clock.startTimer(() => this.#onTimer(), delayMs);
   }
 
   #onTimer(): void {
     const now = this.#clock.now();
     // Schedule from the due time rather than from now, so that late timers don't lower the rate.
-    this.#schedule(now - this.#due > LATE_MS ? now : this.#due);
+    this.#schedule(now - this.#dueAt > MAX_LATENESS_MS ? now : this.#dueAt);
     this.#emit(this.#generate(this.#random));
   }
 }
 
 function randomLine(random: Random): string {
-  const count = WORDS_MIN + random.below(WORDS_MAX - WORDS_MIN + 1);
+  const count = MIN_WORDS + random.below(MAX_WORDS - MIN_WORDS + 1);
   return Array.from({ length: count }, () => WORDS[random.below(WORDS.length)]).join(" ");
 }

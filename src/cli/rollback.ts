@@ -9,14 +9,14 @@ import { EXIT_FAILURE, EXIT_USAGE } from "./exit_codes.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
 /** The undo actions of each running command, keyed by its terminal. */
-const undos = new WeakMap<Terminal, (() => void)[]>();
+const undoActions = new WeakMap<Terminal, (() => void)[]>();
 
 /**
  * Calls `undo` if the command throws, or exits with code 1 or 2. That may happen long after
- * startup, so `undo` must keep anything that has contents by then. It must not throw.
+ * startup, so `undo` must not delete anything that holds data by then. It must not throw.
  */
 export function undoOnFailure(terminal: Terminal, undo: () => void): void {
-  undos.getOrInsert(terminal, []).push(undo);
+  undoActions.getOrInsert(terminal, []).push(undo);
 }
 
 /**
@@ -32,7 +32,7 @@ export async function withRollback(
     return code;
   } finally {
     if (code === EXIT_FAILURE || code === EXIT_USAGE) {
-      for (const undo of undos.get(terminal)?.toReversed() ?? []) undo();
+      for (const undo of undoActions.get(terminal)?.toReversed() ?? []) undo();
     }
   }
 }

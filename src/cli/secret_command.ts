@@ -5,7 +5,6 @@ import type { InferValue } from "@optique/core/parser";
 import type { Command } from "./command.ts";
 import { UsageError } from "./exit_codes.ts";
 import { outputOptions, toggle } from "./options.ts";
-import { readHiddenLine } from "./terminal/hidden_line.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
 /** Shorter passphrases can be brute-forced despite the expensive key derivation. */
@@ -39,9 +38,9 @@ export const command: Command<SecretCommandOptions> = {
   },
   async run({ passphrase }, terminal) {
     const { keepOutputPrivate, newSecret } = await import("../net/secret_file.ts");
-    const typed = passphrase ? await askPassphrase(terminal) : null;
+    const passphraseText = passphrase ? await askPassphrase(terminal) : null;
     keepOutputPrivate();
-    const secret = newSecret(typed);
+    const secret = newSecret(passphraseText);
     terminal.event({ event: "secret", secret });
     if (!terminal.json) terminal.write(`${secret}\n`);
     if (terminal.isStdoutTerminal) {
@@ -60,7 +59,7 @@ async function askPassphrase(terminal: Terminal): Promise<string> {
   const passphrase = await promptHidden("Passphrase: ", terminal);
   if ([...passphrase].length < MIN_PASSPHRASE_LENGTH) {
     throw new UsageError(
-      `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: take five words at random`,
+      `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: choose five random words`,
     );
   }
   if (terminal.isStdinTerminal && await promptHidden("Again: ", terminal) !== passphrase) {
@@ -75,4 +74,34 @@ async function promptHidden(question: string, terminal: Terminal): Promise<strin
   const line = await readHiddenLine();
   if (line === null) throw new UsageError("no passphrase was entered");
   return line.trim();
+}
+
+const CTRL_C = "\x03";
+const CTRL_D = "\x04";
+const BACKSPACES = ["\x7f", "\b"];
+const CTRL_U = "\x15";
+
+type RawInput = Pick<typeof Deno.stdin, "read" | "setRaw">;
+
+/** Reads a line without echo. Returns null on Ctrl-C or at the end of the input. */
+export async function readHiddenLine(input: RawInput = Deno.stdin): Promise<string | null> {
+  const decoder = new TextDecoder();
+  const buffer = new Uint8Array(256);
+  let line: string[] = [];
+  input.setRaw(true);
+  try {
+    for (;;) {
+      const bytesRead = await input.read(buffer);
+      if (bytesRead === null) return null;
+      for (const character of decoder.decode(buffer.subarray(0, bytesRead), { stream: true })) {
+        if (character === "\r" || character === "\n") return line.join("");
+        if (character === CTRL_C || character === CTRL_D && line.length === 0) return null;
+        if (character === CTRL_U) line = [];
+        else if (BACKSPACES.includes(character)) line.pop();
+        else line.push(character);
+      }
+    }
+  } finally {
+    input.setRaw(false);
+  }
 }

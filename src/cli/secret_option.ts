@@ -22,15 +22,15 @@ export const secretOptions = object("Closed group", secretOption());
 /**
  * The bare option, for commands that accept it in only one of their forms.
  *
- * @param otherwise Tells the user who can take part without a secret.
+ * @param accessWithoutSecret Help text on who can take part without a secret.
  */
-export function secretOption(otherwise = "anybody can") {
+export function secretOption(accessWithoutSecret = "anybody can") {
   return {
     secretFile: maybe(
       "--secret-file",
       file(),
       "The group's secret, from mpcomm secret: only processes that have it can take part " +
-        `(default: the file in ${SECRET_VARIABLE}, if it is set; otherwise ${otherwise})`,
+        `(default: the file in ${SECRET_VARIABLE}, if it is set; otherwise ${accessWithoutSecret})`,
     ),
   };
 }
@@ -54,10 +54,12 @@ export async function createAuthenticator(
   options: SecretOptions,
   terminal: Terminal,
 ): Promise<Authenticator> {
-  const line = options.secretFile === undefined ? Deno.env.get(LAB_SECRET_VARIABLE) : undefined;
-  const seal = line === undefined
+  const labSecret = options.secretFile === undefined
+    ? Deno.env.get(LAB_SECRET_VARIABLE)
+    : undefined;
+  const seal = labSecret === undefined
     ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
-    : (await import("../net/secret_file.ts")).sealFromLine(line);
+    : (await import("../net/secret_file.ts")).sealFromLine(labSecret);
   return new Authenticator(seal, (reason) => {
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);
@@ -81,7 +83,9 @@ export async function loadSecretLine(
 async function loadSecret<Secret>(
   options: SecretOptions,
   terminal: Terminal,
-  reader: (files: typeof import("../net/secret_file.ts")) => (path: string) => Promise<Secret>,
+  selectReader: (
+    secretFileModule: typeof import("../net/secret_file.ts"),
+  ) => (path: string) => Promise<Secret>,
 ): Promise<Secret | null> {
   const path = findSecretFile(options);
   if (path === undefined) return null;
@@ -89,15 +93,15 @@ async function loadSecret<Secret>(
     throw new UsageError("--secret-file takes the name of a file, not the secret itself");
   }
   // Only closed groups need to load the ciphers.
-  const files = await import("../net/secret_file.ts");
+  const secretFileModule = await import("../net/secret_file.ts");
   try {
-    const secret = await reader(files)(path);
-    if (await files.isReadableByOthers(path)) {
+    const secret = await selectReader(secretFileModule)(path);
+    if (await secretFileModule.isReadableByOthers(path)) {
       terminal.warn(`other users can read the secret in ${quote(path)}: run chmod 600 on it`);
     }
     return secret;
   } catch (error) {
-    const from = options.secretFile === undefined ? ` (from ${SECRET_VARIABLE})` : "";
-    throw inputError(error, undefined, (error as Error).message + from);
+    const sourceNote = options.secretFile === undefined ? ` (from ${SECRET_VARIABLE})` : "";
+    throw inputError(error, undefined, (error as Error).message + sourceNote);
   }
 }

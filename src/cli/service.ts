@@ -27,7 +27,7 @@ import { word } from "./values/keywords.ts";
 
 export const serviceOptions = object("Operation", serviceOption());
 
-/** The bare options, for commands that accept them in only one of their forms. */
+/** The options without their help section, for commands that accept them in only one form. */
 export function serviceOption() {
   return {
     metrics: maybe(
@@ -55,7 +55,7 @@ export interface ServiceOptions {
 }
 
 /** The metrics server of each command, keyed by its terminal. */
-const servers = new WeakMap<Terminal, MetricsServer>();
+const metricsServers = new WeakMap<Terminal, MetricsServer>();
 
 /** The systemd notifier of each command that has reported readiness, keyed by its terminal. */
 const notifiers = new WeakMap<Terminal, ServiceNotifier>();
@@ -79,11 +79,11 @@ export async function runAsService(
   await using server = await MetricsServer.open(address);
   server.add(PROCESS_METRICS, () => null);
   const { host, port } = server.address;
-  const shown = isUnspecified(host) ? (host === "::" ? "::1" : "127.0.0.1") : host;
-  const url = `http://${formatAddress({ host: shown, port })}/metrics`;
+  const displayHost = isUnspecified(host) ? (host === "::" ? "::1" : "127.0.0.1") : host;
+  const url = `http://${formatAddress({ host: displayHost, port })}/metrics`;
   terminal.event({ event: "metrics", url });
   terminal.notice(`Metrics at ${url}`);
-  servers.set(terminal, server);
+  metricsServers.set(terminal, server);
   return await run();
 }
 
@@ -108,12 +108,12 @@ export function serveMetrics<State>(
   metrics: Metrics<State>,
   getState: () => State,
 ): void {
-  servers.get(terminal)?.add(metrics, getState);
+  metricsServers.get(terminal)?.add(metrics, getState);
 }
 
 /** Reports readiness to systemd and at `/ready`. */
 export function reportReadiness(terminal: Terminal, readiness: Readiness): void {
-  const server = servers.get(terminal);
+  const server = metricsServers.get(terminal);
   if (server !== undefined) server.readiness = readiness;
   const notifier = notifiers.get(terminal) ?? new ServiceNotifier((error) => {
     terminal.warn(`can't notify systemd that this process is ready: ${error.message}`);

@@ -7,15 +7,15 @@ import { ignoresHangUp } from "../os/hang_up.ts";
 import { HANG_UP } from "./terminal/output.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
-const NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGPIPE: 13, SIGTERM: 15 } as const;
+const SIGNAL_NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGPIPE: 13, SIGTERM: 15 } as const;
 
 /** A signal that asks the program to stop. */
-export type StopSignal = keyof typeof NUMBERS;
+export type StopSignal = keyof typeof SIGNAL_NUMBERS;
 
 export interface SignalOptions {
   /**
-   * A closed output of this terminal counts as SIGPIPE, which Deno never delivers, and a closed
-   * window counts as SIGHUP.
+   * If this terminal's output is closed, that counts as SIGPIPE, which Deno never delivers. A
+   * closed window counts as SIGHUP.
    */
   readonly terminal?: Terminal;
   /**
@@ -40,38 +40,38 @@ export interface SignalOptions {
  * ```
  */
 export class Signals implements Disposable {
-  readonly #stop = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #listeners = new Map<Deno.Signal, () => void>();
   readonly #terminal: Terminal | undefined;
-  readonly #closed: AbortSignal | undefined;
-  readonly #onClosed = () => {
-    if (this.#closed?.reason !== HANG_UP) this.#receive("SIGPIPE");
-    else if (!ignoresHangUp()) this.#receive("SIGHUP");
+  readonly #outputClosed: AbortSignal | undefined;
+  readonly #onOutputClosed = () => {
+    if (this.#outputClosed?.reason !== HANG_UP) this.#handleSignal("SIGPIPE");
+    else if (!ignoresHangUp()) this.#handleSignal("SIGHUP");
   };
-  readonly #onSecond: (() => void) | undefined;
-  #caught: StopSignal | null = null;
+  readonly #onForcedExit: (() => void) | undefined;
+  #firstSignal: StopSignal | null = null;
 
   constructor(options: SignalOptions = {}) {
-    this.#onSecond = options.onSecond;
+    this.#onForcedExit = options.onSecond;
     for (const signal of stopSignals()) {
-      const listener = () => this.#receive(signal);
+      const listener = () => this.#handleSignal(signal);
       this.#listeners.set(signal, listener);
       Deno.addSignalListener(signal, listener);
     }
     this.#terminal = options.terminal;
-    this.#closed = options.terminal?.closed;
-    this.#closed?.addEventListener("abort", this.#onClosed);
-    if (this.#closed?.aborted) this.#onClosed();
+    this.#outputClosed = options.terminal?.closed;
+    this.#outputClosed?.addEventListener("abort", this.#onOutputClosed);
+    if (this.#outputClosed?.aborted) this.#onOutputClosed();
   }
 
   /** Aborted by the first signal. */
   get stop(): AbortSignal {
-    return this.#stop.signal;
+    return this.#stopController.signal;
   }
 
   /** The first signal, or null if none has arrived. */
   get caught(): StopSignal | null {
-    return this.#caught;
+    return this.#firstSignal;
   }
 
   async untilStopped(): Promise<void> {
@@ -80,30 +80,30 @@ export class Signals implements Disposable {
 
   /** Handles Ctrl-C if it arrives as a key and not as a signal. */
   interrupt(): void {
-    this.#receive("SIGINT");
+    this.#handleSignal("SIGINT");
   }
 
   /** Returns 128 + n if signal n stopped the program, or else `code`. */
   exitCode(code: number): number {
-    return this.#caught === null ? code : 128 + NUMBERS[this.#caught];
+    return this.#firstSignal === null ? code : 128 + SIGNAL_NUMBERS[this.#firstSignal];
   }
 
   /** Restores the default handling of the signals. */
   [Symbol.dispose](): void {
     for (const [signal, listener] of this.#listeners) Deno.removeSignalListener(signal, listener);
     this.#listeners.clear();
-    this.#closed?.removeEventListener("abort", this.#onClosed);
+    this.#outputClosed?.removeEventListener("abort", this.#onOutputClosed);
   }
 
-  #receive(signal: StopSignal): void {
-    if (this.#caught === null) {
-      this.#caught = signal;
-      this.#stop.abort();
+  #handleSignal(signal: StopSignal): void {
+    if (this.#firstSignal === null) {
+      this.#firstSignal = signal;
+      this.#stopController.abort();
     } else if (signal === "SIGINT" || signal === "SIGTERM") {
       // A second SIGHUP doesn't force an exit, because the kernel and the shell both send one when
       // a window closes.
-      this.#onSecond?.();
-      const code = 128 + NUMBERS[signal];
+      this.#onForcedExit?.();
+      const code = 128 + SIGNAL_NUMBERS[signal];
       if (this.#terminal === undefined) Deno.exit(code);
       void this.#terminal.exit(code);
     }
@@ -128,7 +128,7 @@ export function surviveFileSizeLimit(): Disposable | null {
   return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGXFSZ", ignore) };
 }
 
-/** Windows has no SIGTERM. */
+/** Returns the signals to catch. Windows has no SIGTERM. */
 function stopSignals(): readonly ("SIGINT" | "SIGTERM" | "SIGHUP")[] {
   if (Deno.build.os === "windows") return ["SIGINT", "SIGHUP"];
   return ignoresHangUp() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];

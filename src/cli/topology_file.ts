@@ -8,7 +8,7 @@
  * office  home    delay=30ms,jitter=9ms
  * ```
  *
- * `typed_files` describes the other accepted formats.
+ * See config_files/config_file.ts for the other accepted formats.
  */
 
 import { combineLinks, parseLinkSpec, PERFECT_LINK } from "../net/emulation/link_spec.ts";
@@ -24,11 +24,11 @@ import { quote } from "./quote.ts";
 const MAX_FILE_BYTES = 2 ** 20;
 
 /** A link's parameters, given either in separate columns or as `delay=40ms,loss=1%`. */
-const SETTINGS = ["delay", "jitter", "loss", "duplicate", "reorder"] as const;
+const LINK_PARAMETERS = ["delay", "jitter", "loss", "duplicate", "reorder"] as const;
 
-type Field = "from" | "to" | "link" | typeof SETTINGS[number];
+type Field = "from" | "to" | "link" | typeof LINK_PARAMETERS[number];
 
-const LINKS = new FileSchema<Field>({
+const LINKS_SCHEMA = new FileSchema<Field>({
   fields: {
     from: ["source", "from region"],
     to: ["destination", "target", "to region"],
@@ -82,13 +82,13 @@ export async function parseTopology(
   warn?: Warn,
 ): Promise<Topology> {
   const links = new Map<string, DirectedLink & { readonly line: number }>();
-  for (const entry of await readEntries(text, fileName, LINKS, { check: readLink, warn })) {
+  for (const entry of await readEntries(text, fileName, LINKS_SCHEMA, { check: readLink, warn })) {
     const { line } = entry;
     const link = inContext(`${fileName}:${line}`, () => readLink(entry));
     const pair = `${link.from} ${link.to}`;
-    const earlier = links.get(pair);
-    if (earlier !== undefined) {
-      throw new SyntaxError(`${fileName}:${line}: ${pair} is already on line ${earlier.line}`);
+    const earlierLink = links.get(pair);
+    if (earlierLink !== undefined) {
+      throw new SyntaxError(`${fileName}:${line}: ${pair} is already on line ${earlierLink.line}`);
     }
     links.set(pair, { ...link, line });
   }
@@ -96,18 +96,18 @@ export async function parseTopology(
 }
 
 function readLink(entry: Entry<Field>): DirectedLink {
-  const settings = SETTINGS.flatMap((name) => {
+  const parameters = LINK_PARAMETERS.flatMap((name) => {
     const value = entry.find(name);
     return value === undefined ? [] : [`${name}=${value}`];
   });
-  const text = [entry.find("link") ?? "", ...settings].join(" ");
-  const [comma] = /(?<!\d)\d+,\d\S*/.exec(text) ?? [];
-  if (comma !== undefined) {
-    throw new SyntaxError(`write a decimal point, not a comma, in ${quote(comma)}`);
+  const text = [entry.find("link") ?? "", ...parameters].join(" ");
+  const [decimalCommaValue] = /(?<!\d)\d+,\d\S*/.exec(text) ?? [];
+  if (decimalCommaValue !== undefined) {
+    throw new SyntaxError(`write a decimal point, not a comma, in ${quote(decimalCommaValue)}`);
   }
   const parts = text.split(/[\s,;]+/).filter((part) => part !== "");
   if (parts.length === 0 || !parts[0]!.includes("=")) {
-    throw new SyntaxError(`expected ${LINKS.expected}, found ${quote(entry.text)}`);
+    throw new SyntaxError(`expected ${LINKS_SCHEMA.expected}, found ${quote(entry.text)}`);
   }
   const spec = Object.freeze(combineLinks(PERFECT_LINK, parseLinkSpec(parts.join(","))));
   return { from: parseRegion(entry.get("from")), to: parseRegion(entry.get("to")), spec };
@@ -127,7 +127,7 @@ function parseRegion(text: string): string {
  */
 export async function checkTopologyRereadable(name: string): Promise<void> {
   if (BUILT_IN_TOPOLOGIES.has(name)) return;
-  const info = await Deno.stat(name).catch(() => null); // Loading the file will report the error.
+  const info = await Deno.stat(name).catch(() => null); // Loading the file will report any error.
   if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(name)) {
     throw new UsageError(`--topology: ${name}: several processes read it, so save it to a file`);
   }

@@ -9,17 +9,17 @@ export const VERSION: string = config.version;
  * `scripts/program_bundle.ts` replaces this placeholder with the commit's date and hash, or with ""
  * if they are unknown.
  */
-const ORIGIN: string = "@MPCOMM_COMMIT@";
+const COMMIT_STAMP: string = "@MPCOMM_COMMIT@";
 
 /** An ISO 8601 date followed by a space. */
-const DAY = /^\d{4}-\d\d-\d\d(?= )/;
+const DATE_PATTERN = /^\d{4}-\d\d-\d\d(?= )/;
 
 /**
  * The commit date, or "" if unknown. The build date isn't used, so that builds are reproducible.
  */
-export const COMMIT_DAY: string = DAY.exec(ORIGIN)?.[0] ?? "";
+export const COMMIT_DAY: string = DATE_PATTERN.exec(COMMIT_STAMP)?.[0] ?? "";
 
-const COMMIT = ORIGIN.replace(DAY, "").trimStart();
+const COMMIT = COMMIT_STAMP.replace(DATE_PATTERN, "").trimStart();
 
 /** The version and commit for reports and logs, such as `0.1.0 (commit 0123456789ab)`. */
 export const BUILD: string = withNotes(VERSION, [describeCommit(COMMIT)]);

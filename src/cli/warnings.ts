@@ -26,13 +26,13 @@ export function warnIfBoundToLoopback(
   members: readonly GroupMember[],
   terminal: Terminal,
 ): void {
-  const isElsewhere = ({ address }: GroupMember) =>
+  const isRemote = ({ address }: GroupMember) =>
     address.host !== self.address.host && !isLoopback(address.host);
-  if (!isLoopback(host) || !members.some(isElsewhere)) return;
-  const own = self.address.host;
-  const problem = own === host
+  if (!isLoopback(host) || !members.some(isRemote)) return;
+  const ownHost = self.address.host;
+  const problem = ownHost === host
     ? `no other machine can reach ${host}`
-    : `${own} is ${host} here, which no other machine can reach`;
+    : `${ownHost} is ${host} here, which no other machine can reach`;
   terminal.warn(`${problem}: in the file, give ${self.name} an address that everyone can reach`);
 }
 
@@ -49,7 +49,7 @@ export function hintIfAlone(
   members: readonly GroupMember[],
   isAlone: () => boolean | null,
   terminal: Terminal,
-  afterMs = HINT_AFTER_MS,
+  delayMs = HINT_AFTER_MS,
 ): Disposable {
   const areAllLocal = members.length > 1 &&
     members.every(({ address }) => isLoopback(address.host));
@@ -65,7 +65,7 @@ export function hintIfAlone(
         "No other member has appeared yet. The file has only addresses of this machine: if the " +
           "others run elsewhere, write the address of each machine",
       );
-    }, afterMs)
+    }, delayMs)
     : undefined;
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
@@ -88,17 +88,17 @@ export async function warnAboutLoopbackMembers(
   manager: Address,
   terminal: Terminal,
 ): Promise<void> {
-  const onLoopback = members.filter(({ udp }) => isLoopback(udp.host));
-  if (onLoopback.length === 0) return;
-  // The machine's own name may resolve to loopback locally.
-  const at = await resolveHost(manager.host).catch(() => manager.host);
-  const isElsewhere = (host: string) => isIP(host) !== 0 && !isOwnHost(host);
-  if (![at, ...members.map(({ udp }) => udp.host)].some(isElsewhere)) return;
-  const host = isLoopback(at) ? externalHosts()[0] ?? "ADDRESS" : at;
-  const { udp } = onLoopback[0]!;
+  const loopbackMembers = members.filter(({ udp }) => isLoopback(udp.host));
+  if (loopbackMembers.length === 0) return;
+  // The manager's host name may resolve to a loopback address on this machine.
+  const managerHost = await resolveHost(manager.host).catch(() => manager.host);
+  const isRemote = (host: string) => isIP(host) !== 0 && !isOwnHost(host);
+  if (![managerHost, ...members.map(({ udp }) => udp.host)].some(isRemote)) return;
+  const host = isLoopback(managerHost) ? externalHosts()[0] ?? "ADDRESS" : managerHost;
+  const { udp } = loopbackMembers[0]!;
   terminal.warn(
     `other machines can't reach ${udp.host}, where ${
-      nameList(onLoopback.map(({ name }) => name))
+      nameList(loopbackMembers.map(({ name }) => name))
     } ` +
       `registered: use --manager ${formatAddress({ host, port: manager.port })} there`,
   );
@@ -122,21 +122,23 @@ export function warnIfExposed(
  * stderr, because scripts may parse stdout, and is omitted with `--json`.
  */
 export function printReachability(
-  listening: Address,
+  listenAddress: Address,
   terminal: Terminal,
   advertise?: Address,
 ): void {
   if (terminal.json) return;
-  const { host, port } = listening;
-  const listen = formatAddress({ host: wildcardHostFor(host), port });
+  const { host, port } = listenAddress;
+  const wildcardAddress = formatAddress({ host: wildcardHostFor(host), port });
   if (advertise !== undefined) {
     const condition = isLoopback(host) && !isLoopback(advertise.host)
-      ? ` only through a proxy on this machine; without one, start it with --listen ${listen}`
+      ? ` only through a proxy on this machine; without one, start it with --listen ${wildcardAddress}`
       : "";
-    const address = formatAddress(advertisedAddress(listening, advertise));
+    const address = formatAddress(advertisedAddress(listenAddress, advertise));
     terminal.notice(`Others reach it at ${address}${condition}`);
   } else if (isLoopback(host)) {
-    terminal.notice(`Only this machine can reach it; for others, start it with --listen ${listen}`);
+    terminal.notice(
+      `Only this machine can reach it; for others, start it with --listen ${wildcardAddress}`,
+    );
   } else if (isUnspecified(host)) {
     const addresses = externalAddresses({ host, port });
     if (addresses.length === 0) return;
@@ -146,11 +148,11 @@ export function printReachability(
 
 /** Returns the field that `--advertise` adds to a server's `listening` event. */
 export function advertisedField(
-  listening: Address,
+  listenAddress: Address,
   advertise: Address | undefined,
 ): { readonly advertised?: string } {
   if (advertise === undefined) return {};
-  return { advertised: formatAddress(advertisedAddress(listening, advertise)) };
+  return { advertised: formatAddress(advertisedAddress(listenAddress, advertise)) };
 }
 
 /**
@@ -161,18 +163,18 @@ export function printViewerHint(
   { host, port }: Address,
   path: string,
   terminal: Terminal,
-  ssh = Deno.env.get("SSH_CONNECTION"),
+  sshConnection = Deno.env.get("SSH_CONNECTION"),
 ): void {
   if (isUnspecified(host)) {
     const urls = externalAddresses({ host, port }).map((address) => `http://${address}${path}`);
     if (urls.length > 0) terminal.notice(`On other machines of its network: ${urls.join(" or ")}`);
     return;
   }
-  const [, , server] = (ssh ?? "").split(" ");
-  if (!isLoopback(host) || server === undefined) return;
+  const [, , sshServer] = (sshConnection ?? "").split(" ");
+  if (!isLoopback(host) || sshServer === undefined) return;
   const target = formatAddress({ host, port });
   terminal.notice(
-    `To open it on your own machine, run there: ssh -N -L ${port}:${target} ${server}`,
+    `To open it on your own machine, run there: ssh -N -L ${port}:${target} ${sshServer}`,
   );
 }
 
@@ -182,7 +184,7 @@ function externalAddresses({ host, port }: Address): readonly string[] {
   return hosts.map((host) => formatAddress({ host, port }));
 }
 
-/** Returns a sentence, without a full stop, about dropped datagrams. */
+/** Returns a sentence, without a full stop, that counts the malformed datagrams. */
 export function describeMalformed(datagrams: number): string {
   return datagrams === 1
     ? "1 malformed datagram was dropped"

@@ -9,17 +9,17 @@ const BLOCK_BYTES = 256 * 1024;
 /** Hands out memory that is never reused. A block is freed with its last slice. */
 export class ByteBlocks {
   #block = new Uint8Array(0);
-  #used = 0;
+  #usedBytes = 0;
 
   /** Returns `length` zeroed bytes. */
   take(length: number): Uint8Array {
-    if (this.#used + length > this.#block.length) {
+    if (this.#usedBytes + length > this.#block.length) {
       this.#block = new Uint8Array(Math.max(BLOCK_BYTES, length));
-      this.#used = 0;
+      this.#usedBytes = 0;
     }
-    const piece = this.#block.subarray(this.#used, this.#used + length);
-    this.#used += length;
-    return piece;
+    const slice = this.#block.subarray(this.#usedBytes, this.#usedBytes + length);
+    this.#usedBytes += length;
+    return slice;
   }
 
   /** Returns a copy that is never overwritten. */

@@ -29,7 +29,7 @@ export const MAX_FRAME_BYTES = 1024 * 1024;
 export const HEADER_BYTES = 4;
 
 /** The prologue of an encrypted connection, read as a frame length. */
-const SEALED_LENGTH = readFrameLength(new TextEncoder().encode(SEALED_PROLOGUE));
+const PROLOGUE_AS_LENGTH = readFrameLength(new TextEncoder().encode(SEALED_PROLOGUE));
 
 /**
  * The capacity that an idle reader keeps, which is enough for a steady stream. A larger buffer is
@@ -60,9 +60,9 @@ export function encodeFrames(values: readonly unknown[]): Uint8Array {
     const body = encodeBody(value, MAX_FRAME_BYTES);
     const end = length + HEADER_BYTES + body.length;
     if (end > frames.length) {
-      const before = frames.subarray(0, length);
+      const writtenFrames = frames.subarray(0, length);
       frames = new Uint8Array(Math.max(end, 2 * frames.length));
-      frames.set(before);
+      frames.set(writtenFrames);
     }
     writeFrameLength(frames, body.length, length);
     frames.set(body, length + HEADER_BYTES);
@@ -86,25 +86,26 @@ export function frameBody(body: Uint8Array): Uint8Array {
 }
 
 /** Writes a frame's header at this offset; the message follows it. */
-export function writeFrameLength(bytes: Uint8Array, length: number, at = 0): void {
-  bytes[at] = length >>> 24;
-  bytes[at + 1] = length >>> 16;
-  bytes[at + 2] = length >>> 8;
-  bytes[at + 3] = length;
+export function writeFrameLength(bytes: Uint8Array, length: number, offset = 0): void {
+  bytes[offset] = length >>> 24;
+  bytes[offset + 1] = length >>> 16;
+  bytes[offset + 2] = length >>> 8;
+  bytes[offset + 3] = length;
 }
 
 /** The length announced by the frame at this offset. */
-export function readFrameLength(bytes: Uint8Array, at = 0): number {
-  const word = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+export function readFrameLength(bytes: Uint8Array, offset = 0): number {
+  const word = (bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) |
+    bytes[offset + 3]!;
   return word >>> 0;
 }
 
 /** Splits complete frames into views of their messages. */
 export function splitFrames(frames: Uint8Array): Uint8Array[] {
   const bodies: Uint8Array[] = [];
-  for (let at = 0; at < frames.length; at += HEADER_BYTES + bodies.at(-1)!.length) {
-    const begin = at + HEADER_BYTES;
-    bodies.push(frames.subarray(begin, begin + readFrameLength(frames, at)));
+  for (let offset = 0; offset < frames.length; offset += HEADER_BYTES + bodies.at(-1)!.length) {
+    const bodyStart = offset + HEADER_BYTES;
+    bodies.push(frames.subarray(bodyStart, bodyStart + readFrameLength(frames, offset)));
   }
   return bodies;
 }
@@ -134,7 +135,7 @@ export class FrameReader {
 
   /** Whether the next bytes are the prologue of an encrypted connection rather than a frame. */
   get isSealed(): boolean {
-    return this.pendingBytes >= HEADER_BYTES && this.#announcedLength() === SEALED_LENGTH;
+    return this.pendingBytes >= HEADER_BYTES && this.#announcedLength() === PROLOGUE_AS_LENGTH;
   }
 
   /** Appends a chunk of the stream. It is copied, so the caller may reuse its buffer. */
@@ -184,7 +185,7 @@ export class FrameReader {
   #take(from: number, end: number): Uint8Array {
     const bytes = this.#buffer.slice(from, end);
     this.#start = end;
-    if (end === this.#end) this.#rewind();
+    if (end === this.#end) this.#resetBuffer();
     return bytes;
   }
 
@@ -192,28 +193,28 @@ export class FrameReader {
     return readFrameLength(this.#buffer, this.#start);
   }
 
-  #rewind(): void {
+  #resetBuffer(): void {
     this.#start = 0;
     this.#end = 0;
     if (this.#buffer.length > IDLE_CAPACITY_BYTES) this.#buffer = new Uint8Array(0);
   }
 
   /**
-   * Moves pending bytes to the front of the buffer, or of one twice as large. It reuses the buffer
-   * only if at least half of it has been read, so each byte is copied a constant number of times,
-   * whatever the size of the chunks.
+   * Moves pending bytes to the front of the buffer, or into a new buffer of twice the size. The
+   * buffer is reused only if at least half of its contents has been read. That way each byte is
+   * copied a constant number of times, whatever the chunk size.
    */
   #makeRoom(bytes: number): void {
-    const pending = this.pendingBytes;
-    const needed = pending + bytes;
-    if (needed <= this.#buffer.length && pending <= this.#start) {
+    const pendingBytes = this.pendingBytes;
+    const neededBytes = pendingBytes + bytes;
+    if (neededBytes <= this.#buffer.length && pendingBytes <= this.#start) {
       this.#buffer.copyWithin(0, this.#start, this.#end);
     } else {
-      const larger = new Uint8Array(Math.max(needed, this.#buffer.length * 2, 256));
-      larger.set(this.#buffer.subarray(this.#start, this.#end));
-      this.#buffer = larger;
+      const newBuffer = new Uint8Array(Math.max(neededBytes, this.#buffer.length * 2, 256));
+      newBuffer.set(this.#buffer.subarray(this.#start, this.#end));
+      this.#buffer = newBuffer;
     }
     this.#start = 0;
-    this.#end = pending;
+    this.#end = pendingBytes;
   }
 }

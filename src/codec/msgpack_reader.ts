@@ -6,22 +6,22 @@
  * drops the message or falls back to the library.
  */
 
-const FLOAT = new DataView(new ArrayBuffer(8));
+const FLOAT_SCRATCH = new DataView(new ArrayBuffer(8));
 
 /** A reusable cursor; see {@linkcode MsgpackReader.begin}. */
 export class MsgpackReader {
   #bytes: Uint8Array = new Uint8Array();
   /** The buffer and offset of `#bytes`, cached on first use because their getters are slow. */
   #buffer: ArrayBufferLike | null = null;
-  #offset = 0;
+  #byteOffset = 0;
   /**
-   * Beyond `#end` after a failure. Later reads may touch bytes there, but their results don't
-   * count.
+   * The read position. After a failure it is beyond `#end`; later reads may touch bytes there, but
+   * their results are ignored.
    */
-  #at = 0;
+  #position = 0;
   #end = 0;
   /** A scratch array of character codes for each string length. */
-  readonly #codes: number[][] = [];
+  readonly #scratchByLength: number[][] = [];
 
   /** Starts reading the message from `begin` to `end`. */
   begin(bytes: Uint8Array, begin: number, end: number): this {
@@ -29,97 +29,97 @@ export class MsgpackReader {
       this.#bytes = bytes;
       this.#buffer = null;
     }
-    this.#at = begin;
+    this.#position = begin;
     this.#end = end;
     return this;
   }
 
   /** Whether every read has succeeded and the whole message is consumed. */
   get isDone(): boolean {
-    return this.#at === this.#end;
+    return this.#position === this.#end;
   }
 
   /** Whether every read so far has succeeded. */
   get isOk(): boolean {
-    return this.#at <= this.#end;
+    return this.#position <= this.#end;
   }
 
   /** The index of the next byte to read. */
   get position(): number {
-    return this.#at;
+    return this.#position;
   }
 
   /** Marks the message as invalid. Returns 0, like every read of a number that fails. */
   fail(): 0 {
-    this.#at = this.#end + 1;
+    this.#position = this.#end + 1;
     return 0;
   }
 
   /** Ignores the rest of the message, unless a read has failed. */
   skipRest(): void {
-    if (this.isOk) this.#at = this.#end;
+    if (this.isOk) this.#position = this.#end;
   }
 
   /** Reads the header of a map with fewer than 16 entries, and returns their number. */
   map(): number {
-    const token = this.#bytes[this.#at++]!;
+    const token = this.#bytes[this.#position++]!;
     return token >> 4 === 0x8 ? token & 0x0f : this.fail();
   }
 
   /** Reads an array header and returns the number of elements. */
   array(): number {
-    const token = this.#bytes[this.#at++]!;
+    const token = this.#bytes[this.#position++]!;
     if (token >> 4 === 0x9) return token & 0x0f;
-    if (token === 0xdc) return this.#unsigned(2);
-    return token === 0xdd ? this.#unsigned(4) : this.fail();
+    if (token === 0xdc) return this.#readUnsigned(2);
+    return token === 0xdd ? this.#readUnsigned(4) : this.fail();
   }
 
   /** Consumes the given string of fewer than 32 bytes if it is next, and returns whether it was. */
   skip(utf8: Uint8Array): boolean {
     const bytes = this.#bytes;
-    const at = this.#at + 1;
+    const at = this.#position + 1;
     const { length } = utf8;
     if (bytes[at - 1] !== (0xa0 | length)) return false;
     for (let i = 0; i < length; i++) if (bytes[at + i] !== utf8[i]) return false;
-    this.#at = at + length;
+    this.#position = at + length;
     return true;
   }
 
   /**
    * Reads a string of fewer than 256 printable ASCII characters, or returns null.
    *
-   * @param likely Returned if it equals the string, which saves an allocation.
+   * @param cached Returned if it equals the string, which saves an allocation.
    */
-  ascii(likely: string | null = null): string | null {
+  ascii(cached: string | null = null): string | null {
     const bytes = this.#bytes;
-    const token = bytes[this.#at++]!;
-    const length = token >> 5 === 0x5 ? token & 0x1f : token === 0xd9 ? this.#unsigned(1) : -1;
-    const at = this.#at;
+    const token = bytes[this.#position++]!;
+    const length = token >> 5 === 0x5 ? token & 0x1f : token === 0xd9 ? this.#readUnsigned(1) : -1;
+    const at = this.#position;
     if (length < 0 || at + length > this.#end) return this.#failWithNull();
-    this.#at += length;
-    const codes = this.#codes[length] ??= new Array(length).fill(0);
-    let isLikely = likely?.length === length;
+    this.#position += length;
+    const codes = this.#scratchByLength[length] ??= new Array(length).fill(0);
+    let matchesCached = cached?.length === length;
     for (let i = 0; i < length; i++) {
       const code = codes[i] = bytes[at + i]!;
       if (code < 0x20 || code > 0x7e) return this.#failWithNull();
-      isLikely &&= likely!.charCodeAt(i) === code;
+      matchesCached &&= cached!.charCodeAt(i) === code;
     }
-    return isLikely ? likely : String.fromCharCode.apply(null, codes);
+    return matchesCached ? cached : String.fromCharCode.apply(null, codes);
   }
 
   /** Reads a binary as a view, or returns null. */
   binary(): Uint8Array | null {
-    const token = this.#bytes[this.#at++]!;
+    const token = this.#bytes[this.#position++]!;
     if (!(token >= 0xc4 && token <= 0xc6)) return this.#failWithNull();
-    const length = this.#unsigned(1 << token - 0xc4);
-    const at = this.#at;
+    const length = this.#readUnsigned(1 << token - 0xc4);
+    const at = this.#position;
     if (at + length > this.#end) return this.#failWithNull();
-    this.#at += length;
+    this.#position += length;
     if (this.#buffer === null) {
       this.#buffer = this.#bytes.buffer;
-      this.#offset = this.#bytes.byteOffset;
+      this.#byteOffset = this.#bytes.byteOffset;
     }
-    return new Uint8Array(this.#buffer, this.#offset + at, length);
+    return new Uint8Array(this.#buffer, this.#byteOffset + at, length);
   }
 
   /**
@@ -127,46 +127,48 @@ export class MsgpackReader {
    * as a float.
    */
   count(): number {
-    const token = this.#bytes[this.#at++]!;
+    const token = this.#bytes[this.#position++]!;
     if (token < 0x80) return token;
-    if (token >= 0xcc && token <= 0xce) return this.#unsigned(1 << token - 0xcc);
-    const value = token === 0xcb ? this.#float64() : this.fail();
+    if (token >= 0xcc && token <= 0xce) return this.#readUnsigned(1 << token - 0xcc);
+    const value = token === 0xcb ? this.#readFloat64() : this.fail();
     return Number.isSafeInteger(value) && value >= 0 ? value : this.fail();
   }
 
   /** Reads an unsigned integer of any width, up to `max`. */
   uint(max: number): number {
-    const token = this.#bytes[this.#at++]!;
+    const token = this.#bytes[this.#position++]!;
     if (token < 0x80) return token <= max ? token : this.fail();
-    const value = token >= 0xcc && token <= 0xcf ? this.#unsigned(1 << token - 0xcc) : this.fail();
+    const value = token >= 0xcc && token <= 0xcf
+      ? this.#readUnsigned(1 << token - 0xcc)
+      : this.fail();
     return value <= max ? value : this.fail();
   }
 
   /** Reads a finite 64-bit float. */
   float(): number {
-    const value = this.#bytes[this.#at++] === 0xcb ? this.#float64() : this.fail();
+    const value = this.#bytes[this.#position++] === 0xcb ? this.#readFloat64() : this.fail();
     return Number.isFinite(value) ? value : this.fail();
   }
 
-  #float64(): number {
-    FLOAT.setUint32(0, this.#unsigned(4));
-    FLOAT.setUint32(4, this.#unsigned(4));
-    return FLOAT.getFloat64(0);
+  #readFloat64(): number {
+    FLOAT_SCRATCH.setUint32(0, this.#readUnsigned(4));
+    FLOAT_SCRATCH.setUint32(4, this.#readUnsigned(4));
+    return FLOAT_SCRATCH.getFloat64(0);
   }
 
   /**
    * Reads a big-endian integer of 1, 2, 4 or 8 bytes. A DataView per message would cost more than
    * reading all its numbers.
    */
-  #unsigned(width: number): number {
+  #readUnsigned(width: number): number {
     const bytes = this.#bytes;
-    const at = this.#at;
+    const at = this.#position;
     if (at + width > this.#end) return this.fail();
-    this.#at = at + width;
+    this.#position = at + width;
     if (width === 1) return bytes[at]!;
     if (width === 2) return (bytes[at]! << 8) | bytes[at + 1]!;
-    if (width === 4) return uint32(bytes, at);
-    return uint32(bytes, at) * 2 ** 32 + uint32(bytes, at + 4);
+    if (width === 4) return readUint32(bytes, at);
+    return readUint32(bytes, at) * 2 ** 32 + readUint32(bytes, at + 4);
   }
 
   #failWithNull(): null {
@@ -175,7 +177,7 @@ export class MsgpackReader {
   }
 }
 
-function uint32(bytes: Uint8Array, at: number): number {
+function readUint32(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>>
     0;
 }

@@ -4,7 +4,7 @@
  */
 
 /** Up to this length, a loop copies bytes faster than `set`. */
-const LOOP_BYTES = 16;
+const MAX_LOOP_COPY_BYTES = 16;
 
 const encoder = new TextEncoder();
 
@@ -51,28 +51,28 @@ export class MsgpackWriter {
   }
 
   uint(value: number): void {
-    const at = this.length;
+    const offset = this.length;
     if (value < 0x80) {
-      this.buffer[at] = value;
-      this.length = at + 1;
+      this.buffer[offset] = value;
+      this.length = offset + 1;
     } else if (value <= 0xff) {
-      this.buffer[at] = 0xcc;
-      this.buffer[at + 1] = value;
-      this.length = at + 2;
+      this.buffer[offset] = 0xcc;
+      this.buffer[offset + 1] = value;
+      this.length = offset + 2;
     } else if (value <= 0xffff) {
-      this.buffer[at] = 0xcd;
-      this.buffer[at + 1] = value >> 8;
-      this.buffer[at + 2] = value;
-      this.length = at + 3;
+      this.buffer[offset] = 0xcd;
+      this.buffer[offset + 1] = value >> 8;
+      this.buffer[offset + 2] = value;
+      this.length = offset + 3;
     } else if (value <= 0xffff_ffff) {
-      this.buffer[at] = 0xce;
-      this.view.setUint32(at + 1, value);
-      this.length = at + 5;
+      this.buffer[offset] = 0xce;
+      this.view.setUint32(offset + 1, value);
+      this.length = offset + 5;
     } else {
-      this.buffer[at] = 0xcf;
-      this.view.setUint32(at + 1, value / 2 ** 32);
-      this.view.setUint32(at + 5, value % 2 ** 32);
-      this.length = at + 9;
+      this.buffer[offset] = 0xcf;
+      this.view.setUint32(offset + 1, value / 2 ** 32);
+      this.view.setUint32(offset + 5, value % 2 ** 32);
+      this.length = offset + 9;
     }
   }
 
@@ -121,23 +121,24 @@ export class MsgpackWriter {
   text(text: string): void {
     const { length } = text;
     if (length > 0xff) return this.string(encoder.encode(text));
-    const head = length < 32 ? 1 : 2;
-    const at = this.length + head;
+    const headerBytes = length < 32 ? 1 : 2;
+    const offset = this.length + headerBytes;
     for (let i = 0; i < length; i++) {
       const code = text.charCodeAt(i);
       if (code >= 0x80) return this.string(encoder.encode(text));
-      this.buffer[at + i] = code;
+      this.buffer[offset + i] = code;
     }
-    this.buffer[at - head] = length < 32 ? 0xa0 | length : 0xd9;
-    if (head === 2) this.buffer[at - 1] = length;
-    this.length = at + length;
+    this.buffer[offset - headerBytes] = length < 32 ? 0xa0 | length : 0xd9;
+    if (headerBytes === 2) this.buffer[offset - 1] = length;
+    this.length = offset + length;
   }
 
   /** Appends bytes verbatim. */
   raw(bytes: Uint8Array): void {
-    const { buffer, length: at } = this;
-    if (bytes.length > LOOP_BYTES || at + bytes.length > buffer.length) buffer.set(bytes, at);
-    else for (let i = 0; i < bytes.length; i++) buffer[at + i] = bytes[i]!;
+    const { buffer, length: offset } = this;
+    if (bytes.length > MAX_LOOP_COPY_BYTES || offset + bytes.length > buffer.length) {
+      buffer.set(bytes, offset);
+    } else for (let i = 0; i < bytes.length; i++) buffer[offset + i] = bytes[i]!;
     this.length += bytes.length;
   }
 }

@@ -4,7 +4,7 @@ import { type Check, integer, optional, record } from "./validation.ts";
 
 /**
  * The number of rejected connections and datagrams for each reason. Reasons with a count of 0 are
- * omitted.
+ * omitted. The field names are part of the wire format and are metric labels.
  */
 export interface Refusals {
   /** Unencrypted traffic in a closed group. */
@@ -32,17 +32,17 @@ export interface Refusals {
 
 export type Refusal = keyof Refusals;
 
-const count = optional(integer(0, Number.MAX_SAFE_INTEGER));
+const optionalCount = optional(integer(0, Number.MAX_SAFE_INTEGER));
 
 /** Validates the counts in a status message. Earlier versions don't send them. */
 export const refusals: Check<Refusals | undefined> = optional(record<Refusals>({
-  open: count,
-  sealed: count,
-  foreign: count,
-  changed: count,
-  repeated: count,
-  unmet: count,
-  returned: count,
-  flood: count,
-  silent: count,
+  open: optionalCount,
+  sealed: optionalCount,
+  foreign: optionalCount,
+  changed: optionalCount,
+  repeated: optionalCount,
+  unmet: optionalCount,
+  returned: optionalCount,
+  flood: optionalCount,
+  silent: optionalCount,
 }));

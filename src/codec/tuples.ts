@@ -26,7 +26,10 @@ export interface Codec<T> {
   read(value: unknown, field: string): T;
 }
 
-/** How a field is encoded. With a check it is sent unchanged, and a nested tuple is flattened. */
+/**
+ * How a field is encoded: a `Check` sends it unchanged, a `Codec` converts it, and a nested `Tuple`
+ * is flattened.
+ */
 export type Field<T> = Check<T> | Codec<T> | (T extends object ? Tuple<T> : never);
 
 /** The fields of T, in wire order. */
@@ -49,27 +52,27 @@ export class Tuple<T extends object> {
   /** Appends a value's elements to `elements` and returns that array. */
   write(value: T, elements: unknown[] = []): unknown[] {
     for (const [key, field] of this.#fields) {
-      const part = (value as Record<string, object>)[key]!;
-      if (field instanceof Tuple) field.write(part, elements);
-      else elements.push(typeof field === "function" ? part : field.write(part));
+      const fieldValue = (value as Record<string, object>)[key]!;
+      if (field instanceof Tuple) field.write(fieldValue, elements);
+      else elements.push(typeof field === "function" ? fieldValue : field.write(fieldValue));
     }
     return elements;
   }
 
   /**
-   * Reads a value from the elements at `from`. The caller must check that there are enough.
+   * Reads a value, starting at `startIndex`. The caller must check that there are enough elements.
    *
    * @throws {TypeError} naming the invalid field.
    */
-  read(elements: readonly unknown[], from = 0): T {
+  read(elements: readonly unknown[], startIndex = 0): T {
     const value: Record<string, unknown> = {};
-    let at = from;
+    let index = startIndex;
     for (const [key, field] of this.#fields) {
       if (field instanceof Tuple) {
-        value[key] = field.read(elements, at);
-        at += field.length;
+        value[key] = field.read(elements, index);
+        index += field.length;
       } else {
-        const element = elements[at++];
+        const element = elements[index++];
         value[key] = typeof field === "function" ? field(element, key) : field.read(element, key);
       }
     }
@@ -77,18 +80,18 @@ export class Tuple<T extends object> {
   }
 }
 
-/** A codec for at most `max` tuples, flattened into one array. */
-export function table<T extends object>(row: Tuple<T>, max: number): Codec<readonly T[]> {
+/** A codec for at most `maxRows` tuples, flattened into one array. */
+export function table<T extends object>(row: Tuple<T>, maxRows: number): Codec<readonly T[]> {
   const { length } = row;
   return {
     write(rows) {
       const elements: unknown[] = [];
-      for (const each of rows) row.write(each, elements);
+      for (const item of rows) row.write(item, elements);
       return elements;
     },
     read(value, field) {
-      if (!Array.isArray(value) || value.length % length !== 0 || value.length > max * length) {
-        throw invalidField(field, `an array of at most ${max} rows of ${length}`);
+      if (!Array.isArray(value) || value.length % length !== 0 || value.length > maxRows * length) {
+        throw invalidField(field, `an array of at most ${maxRows} rows of ${length}`);
       }
       return Array.from({ length: value.length / length }, (_, i) => row.read(value, i * length));
     },
@@ -97,10 +100,10 @@ export function table<T extends object>(row: Tuple<T>, max: number): Codec<reado
 
 /** A codec for one of the given strings, encoded as its index. */
 export function numbered<const Value extends string>(values: readonly Value[]): Codec<Value> {
-  const index = integer(0, values.length - 1);
+  const checkIndex = integer(0, values.length - 1);
   return {
     write: (value) => values.indexOf(value),
-    read: (value, field) => values[index(value, field)]!,
+    read: (value, field) => values[checkIndex(value, field)]!,
   };
 }
 
@@ -111,38 +114,38 @@ export type MessageFields<M extends { readonly type: string }> = {
 
 /** A union of messages that differ in their field `type`, which is sent as a number. */
 export class MessageTuples<M extends { readonly type: string }> {
-  readonly #byType = new Map<string, Tuple<object>>();
-  readonly #typeOf = new Map<unknown, string>();
+  readonly #tupleByType = new Map<string, Tuple<object>>();
+  readonly #typeByKind = new Map<unknown, string>();
 
   constructor(kinds: Readonly<Record<M["type"], number>>, fields: MessageFields<M>) {
     for (const [type, kind] of Object.entries<number>(kinds)) {
-      this.#byType.set(type, new Tuple<object>(fields[type as M["type"]]));
-      this.#typeOf.set(kind, type);
+      this.#tupleByType.set(type, new Tuple<object>(fields[type as M["type"]]));
+      this.#typeByKind.set(kind, type);
     }
   }
 
   /** Appends a message's elements, without its kind, to `elements` and returns that array. */
   write(message: M, elements: unknown[] = []): unknown[] {
-    return this.#byType.get(message.type)!.write(message, elements);
+    return this.#tupleByType.get(message.type)!.write(message, elements);
   }
 
   /** Whether the kind exists and its messages have this many elements. */
-  fits(kind: unknown, elements: number): boolean {
-    return this.#byType.get(this.#typeOf.get(kind) ?? "")?.length === elements;
+  fits(kind: unknown, elementCount: number): boolean {
+    return this.#tupleByType.get(this.#typeByKind.get(kind) ?? "")?.length === elementCount;
   }
 
   /**
-   * Reads a message of this kind from the elements at `from` to the end.
+   * Reads a message of this kind from the elements that start at `startIndex`.
    *
    * @throws {TypeError} if the kind, the length or a field is invalid.
    */
-  read(kind: unknown, elements: readonly unknown[], from: number): M {
-    const type = this.#typeOf.get(kind);
+  read(kind: unknown, elements: readonly unknown[], startIndex: number): M {
+    const type = this.#typeByKind.get(kind);
     if (type === undefined) throw invalidField("kind", "a known one");
-    const tuple = this.#byType.get(type)!;
-    if (elements.length !== from + tuple.length) {
+    const tuple = this.#tupleByType.get(type)!;
+    if (elements.length !== startIndex + tuple.length) {
       throw invalidField("message", "of its kind's length");
     }
-    return { type, ...tuple.read(elements, from) } as M;
+    return { type, ...tuple.read(elements, startIndex) } as M;
   }
 }

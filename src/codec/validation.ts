@@ -74,7 +74,7 @@ export function integer(min: number, max: number): Check<number> {
 /** A number from `min` to `max`, fractions allowed. */
 export function number(min: number, max: number): Check<number> {
   return (value, field) => {
-    // Written so that NaN fails.
+    // The negated form also rejects NaN.
     if (!(typeof value === "number" && value >= min && value <= max)) {
       throw invalidField(field, `a number from ${min} to ${max}`);
     }
@@ -129,7 +129,7 @@ export function array<T>(check: Check<T>, max: number): Check<readonly T[]> {
 export function record<T extends object>(shape: Shape<T>): Check<T> {
   return (value, field) => {
     if (!isMap(value)) throw invalidField(field, "a map");
-    return pick(value, shape, `${field}.`, {});
+    return checkFields(value, shape, `${field}.`, {});
   };
 }
 
@@ -140,17 +140,17 @@ export function record<T extends object>(shape: Shape<T>): Check<T> {
 export function messages<M extends { readonly type: string }>(
   shapes: MessageShapes<M>,
 ): (value: unknown) => M {
-  const byType = new Map<unknown, Shape<object>>(Object.entries(shapes));
-  const types = [...byType.keys()].join(", ");
+  const shapeByType = new Map<unknown, Shape<object>>(Object.entries(shapes));
+  const types = [...shapeByType.keys()].join(", ");
   return (value) => {
     if (!isMap(value)) throw new TypeError("A message must be a map");
-    const type = own(value, "type");
-    const shape = byType.get(type);
+    const type = getOwnField(value, "type");
+    const shape = shapeByType.get(type);
     // Wire format: servers send this text, and released clients identify a server by it, including
     // the order of the types (see `identifyServer`). Add new message types at the end.
     if (shape === undefined) throw new TypeError(`Field type must be one of ${types}`);
     try {
-      return pick<object>(value, shape, "", { type }) as unknown as M;
+      return checkFields<object>(value, shape, "", { type }) as unknown as M;
     } catch (error) {
       throw new TypeError(`In message ${type}: ${(error as Error).message}`);
     }
@@ -182,20 +182,20 @@ function isMap(value: unknown): value is object {
 }
 
 /** Reads the message's own field, never one inherited by every object. */
-function own(value: object, key: string): unknown {
+function getOwnField(value: object, key: string): unknown {
   return Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined;
 }
 
 /** Adds the fields of a shape to `result`. */
-function pick<T extends object>(
+function checkFields<T extends object>(
   value: object,
   shape: Shape<T>,
   prefix: string,
   result: Record<string, unknown>,
 ): T {
   for (const key in shape) {
-    const checked = shape[key](own(value, key), prefix + key);
-    if (checked !== undefined) result[key] = checked;
+    const checkedValue = shape[key](getOwnField(value, key), prefix + key);
+    if (checkedValue !== undefined) result[key] = checkedValue;
   }
   return result as T;
 }

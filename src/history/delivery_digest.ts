@@ -35,10 +35,10 @@ export const WINDOW = 65_536;
 export class DeliveryDigest implements Recorder {
   readonly process: ProcessId;
   readonly #senders: readonly SenderTracker[];
-  readonly #sequence = new SequenceHash();
-  readonly #set = new SetHash();
-  #multicast = 0;
-  #delivered = 0;
+  readonly #sequenceHash = new SequenceHash();
+  readonly #setHash = new SetHash();
+  #multicastCount = 0;
+  #deliveredCount = 0;
   #firstAt: Millis | null = null;
   #lastAt: Millis | null = null;
   #firstSkip: DigestDelivery | null = null;
@@ -51,17 +51,17 @@ export class DeliveryDigest implements Recorder {
   }
 
   multicast(seq: number): void {
-    this.#multicast = seq;
+    this.#multicastCount = seq;
   }
 
   /** A digest needs only multicasts and deliveries. */
   receive(): void {}
 
   deliver(sender: ProcessId, seq: number, _time: number, at: Millis): void {
-    const position = this.#delivered++;
+    const position = this.#deliveredCount++;
     this.#firstAt ??= at;
     this.#lastAt = at;
-    if (sender === this.process && seq > this.#multicast) {
+    if (sender === this.process && seq > this.#multicastCount) {
       this.#firstEarly ??= { sender, seq, position };
     }
     const kind = this.#senders[sender]!.deliver(seq);
@@ -70,16 +70,16 @@ export class DeliveryDigest implements Recorder {
       return;
     }
     if (kind === "skip") this.#firstSkip ??= { sender, seq, position };
-    this.#sequence.add(sender, seq);
-    this.#set.add(sender, seq);
+    this.#sequenceHash.add(sender, seq);
+    this.#setHash.add(sender, seq);
   }
 
   summary(): DigestSummary {
     return {
-      multicast: this.#multicast,
-      senders: this.#senders.map((count) => count.summary()),
-      sequenceHash: this.#sequence.hex,
-      setHash: this.#set.hex,
+      multicast: this.#multicastCount,
+      senders: this.#senders.map((tracker) => tracker.summary()),
+      sequenceHash: this.#sequenceHash.hex,
+      setHash: this.#setHash.hex,
       firstAt: this.#firstAt,
       lastAt: this.#lastAt,
       firstSkip: this.#firstSkip,
@@ -90,32 +90,32 @@ export class DeliveryDigest implements Recorder {
 }
 
 /** How a delivery relates to earlier ones of the same sender. */
-type Kind = "next" | "skip" | "late" | "repeat" | "unplaced";
+type DeliveryKind = "next" | "skip" | "late" | "repeat" | "unplaced";
 
-const MASK = WINDOW - 1;
+const WINDOW_MASK = WINDOW - 1;
 
 class SenderTracker {
-  #delivered = 0;
-  #highest = 0;
-  #skips = 0;
-  #repeated = 0;
-  #unplaced = 0;
+  #deliveredCount = 0;
+  #highestSeq = 0;
+  #skipCount = 0;
+  #duplicateCount = 0;
+  #unplacedCount = 0;
   /**
-   * Bit `seq % WINDOW` is set if `seq` was delivered; valid for `seq` above `#highest - WINDOW`.
-   * Null until the first gap, because until then every message up to the highest has been
-   * delivered.
+   * Bit `seq % WINDOW_SIZE` is set if `seq` was delivered; valid for `seq` above `#highestSeq -
+   * WINDOW_SIZE`. Null until the first gap, because until then every message up to the highest has
+   * been delivered.
    */
-  #seen: Uint32Array | null = null;
+  #seenBits: Uint32Array | null = null;
 
-  deliver(seq: number): Kind {
-    this.#delivered++;
-    if (seq === this.#highest + 1) {
-      this.#highest = seq;
-      if (this.#seen !== null) mark(this.#seen, seq);
+  deliver(seq: number): DeliveryKind {
+    this.#deliveredCount++;
+    if (seq === this.#highestSeq + 1) {
+      this.#highestSeq = seq;
+      if (this.#seenBits !== null) setBit(this.#seenBits, seq);
       return "next";
     }
-    if (seq > this.#highest) {
-      this.#skips++;
+    if (seq > this.#highestSeq) {
+      this.#skipCount++;
       this.#skipTo(seq);
       return "skip";
     }
@@ -124,54 +124,55 @@ class SenderTracker {
 
   summary(): SenderSummary {
     return {
-      delivered: this.#delivered,
-      highest: this.#highest,
-      skips: this.#skips,
-      repeated: this.#repeated,
-      unplaced: this.#unplaced,
+      delivered: this.#deliveredCount,
+      highest: this.#highestSeq,
+      skips: this.#skipCount,
+      repeated: this.#duplicateCount,
+      unplaced: this.#unplacedCount,
     };
   }
 
-  #deliverOld(seq: number): Kind {
-    const seen = this.#seen;
-    if (seen === null || this.#hasNoGaps) return this.#repeat();
-    if (seq <= this.#highest - WINDOW) {
-      this.#unplaced++;
+  #deliverOld(seq: number): DeliveryKind {
+    const seen = this.#seenBits;
+    if (seen === null || this.#hasNoGaps) return this.#countDuplicate();
+    if (seq <= this.#highestSeq - WINDOW) {
+      this.#unplacedCount++;
       return "unplaced";
     }
-    if (isMarked(seen, seq)) return this.#repeat();
-    mark(seen, seq);
+    if (isBitSet(seen, seq)) return this.#countDuplicate();
+    setBit(seen, seq);
     return "late";
   }
 
-  #repeat(): Kind {
-    this.#repeated++;
+  #countDuplicate(): DeliveryKind {
+    this.#duplicateCount++;
     return "repeat";
   }
 
   /** Whether every message up to the highest was delivered before the current delivery. */
   get #hasNoGaps(): boolean {
-    return this.#delivered - 1 - this.#repeated - this.#unplaced === this.#highest;
+    return this.#deliveredCount - 1 - this.#duplicateCount - this.#unplacedCount ===
+      this.#highestSeq;
   }
 
   #skipTo(seq: number): void {
     // If the window doesn't exist yet, every message up to the highest was delivered.
-    const seen = this.#seen ??= new Uint32Array(WINDOW / 32).fill(0xffff_ffff);
-    if (seq - this.#highest > WINDOW) seen.fill(0);
-    else for (let skipped = this.#highest + 1; skipped < seq; skipped++) clear(seen, skipped);
-    mark(seen, seq);
-    this.#highest = seq;
+    const seen = this.#seenBits ??= new Uint32Array(WINDOW / 32).fill(0xffff_ffff);
+    if (seq - this.#highestSeq > WINDOW) seen.fill(0);
+    else for (let skipped = this.#highestSeq + 1; skipped < seq; skipped++) clearBit(seen, skipped);
+    setBit(seen, seq);
+    this.#highestSeq = seq;
   }
 }
 
-function isMarked(bits: Uint32Array, seq: number): boolean {
-  return (bits[(seq & MASK) >>> 5]! & (1 << (seq & 31))) !== 0;
+function isBitSet(bits: Uint32Array, seq: number): boolean {
+  return (bits[(seq & WINDOW_MASK) >>> 5]! & (1 << (seq & 31))) !== 0;
 }
 
-function mark(bits: Uint32Array, seq: number): void {
-  bits[(seq & MASK) >>> 5]! |= 1 << (seq & 31);
+function setBit(bits: Uint32Array, seq: number): void {
+  bits[(seq & WINDOW_MASK) >>> 5]! |= 1 << (seq & 31);
 }
 
-function clear(bits: Uint32Array, seq: number): void {
-  bits[(seq & MASK) >>> 5]! &= ~(1 << (seq & 31));
+function clearBit(bits: Uint32Array, seq: number): void {
+  bits[(seq & WINDOW_MASK) >>> 5]! &= ~(1 << (seq & 31));
 }

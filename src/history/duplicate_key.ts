@@ -13,11 +13,11 @@ const TOKEN = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/gs;
  */
 export function findDuplicateKey(line: string, fields: JsonObject): string | null {
   // Fast path: if there are as many colons as distinct keys, no key is repeated.
-  let colons = 0;
-  for (let at = line.indexOf("{"); (at = line.indexOf(":", at + 1)) >= 0;) {
-    if (line[at - 1] === '"' || line[at - 1]! <= " ") colons++;
+  let colonCount = 0;
+  for (let offset = line.indexOf("{"); (offset = line.indexOf(":", offset + 1)) >= 0;) {
+    if (line[offset - 1] === '"' || line[offset - 1]! <= " ") colonCount++;
   }
-  if (colons === Object.keys(fields).length) return null;
+  if (colonCount === Object.keys(fields).length) return null;
   const keys = new Set<string>();
   let depth = 0;
   for (const [token, literal, colon] of line.matchAll(TOKEN)) {

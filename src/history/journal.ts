@@ -22,7 +22,7 @@ export type { Departure, ViewRecord };
 
 export type EventKind = "multicast" | "receive" | "deliver";
 
-/** Indexed by the codes below. */
+/** Indexed by the codes `MULTICAST`, `RECEIVE` and `DELIVER`. */
 export const EVENT_KINDS: readonly EventKind[] = ["multicast", "receive", "deliver"];
 
 /** The code of a multicast in the `kind` column. */
@@ -49,9 +49,9 @@ export interface JournalColumns {
 }
 
 /** The most events to preallocate. Untouched pages cost no memory. */
-const MAX_PREALLOCATED = 2 ** 23;
+const MAX_PREALLOCATED_EVENTS = 2 ** 23;
 
-/** The append-only event log of one process. */
+/** The append-only, in-memory event log of one process. A "log" is its form on disk. */
 export class Journal implements Recorder {
   readonly process: ProcessId;
   #length = 0;
@@ -60,18 +60,21 @@ export class Journal implements Recorder {
 
   constructor(process: ProcessId, columns?: JournalColumns) {
     this.process = process;
-    this.#columns = columns ?? allocate(256);
+    this.#columns = columns ?? allocateColumns(256);
     this.#length = columns?.kind.length ?? 0;
   }
 
-  /** Returns an empty journal preallocated for `events` events. Growing beyond that copies it. */
-  static withCapacity(process: ProcessId, events: number): Journal {
+  /**
+   * Returns an empty journal preallocated for `eventCount` events. Growing beyond that copies it.
+   */
+  static withCapacity(process: ProcessId, eventCount: number): Journal {
     const journal = new Journal(process);
-    journal.#columns = allocate(Math.min(Math.max(events, 256), MAX_PREALLOCATED));
+    journal.#columns = allocateColumns(
+      Math.min(Math.max(eventCount, 256), MAX_PREALLOCATED_EVENTS),
+    );
     return journal;
   }
 
-  /** The number of events. */
   get length(): number {
     return this.#length;
   }
@@ -81,7 +84,6 @@ export class Journal implements Recorder {
     return this.#views;
   }
 
-  /** Records the installation of a view. */
   view(record: ViewRecord): void {
     this.#views.push(record);
   }
@@ -108,7 +110,7 @@ export class Journal implements Recorder {
     sizeBytes: number,
   ): void {
     const i = this.#length;
-    if (i === this.#columns.kind.length) this.#columns = grow(this.#columns);
+    if (i === this.#columns.kind.length) this.#columns = growColumns(this.#columns);
     const columns = this.#columns;
     columns.kind[i] = kind;
     columns.sender[i] = sender;
@@ -163,7 +165,7 @@ export class Journal implements Recorder {
   }
 }
 
-function allocate(capacity: number): JournalColumns {
+function allocateColumns(capacity: number): JournalColumns {
   return {
     kind: new Uint8Array(capacity),
     sender: new Uint32Array(capacity),
@@ -174,12 +176,12 @@ function allocate(capacity: number): JournalColumns {
   };
 }
 
-function grow(columns: JournalColumns): JournalColumns {
-  const larger = allocate(columns.kind.length * 2);
-  for (const name of Object.keys(larger) as (keyof JournalColumns)[]) {
-    larger[name].set(columns[name]);
+function growColumns(columns: JournalColumns): JournalColumns {
+  const grownColumns = allocateColumns(columns.kind.length * 2);
+  for (const name of Object.keys(grownColumns) as (keyof JournalColumns)[]) {
+    grownColumns[name].set(columns[name]);
   }
-  return larger;
+  return grownColumns;
 }
 
 /**

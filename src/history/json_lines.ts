@@ -23,7 +23,7 @@ export const MAX_PROCESSES = 65_536;
 /** The most unreadable lines that are reported per file. The rest are only counted. */
 export const MAX_PROBLEMS = 100;
 
-const CHUNK_LENGTH = 65_536;
+const OUTPUT_CHUNK_LENGTH = 65_536;
 
 /** An unreadable part of a file. */
 export interface Problem {
@@ -35,21 +35,21 @@ export interface Problem {
 }
 
 /**
- * Formats the events from `first` up to but excluding `last`, in chunks of many lines. `views` are
+ * Formats the events from `start` up to but excluding `end`, in chunks of many lines. `views` are
  * interleaved; each must have been installed after the first event and no later than the last.
  */
 export function* formatJournal(
   journal: Journal,
-  first = 0,
-  last = journal.length,
+  start = 0,
+  end = journal.length,
   views: readonly ViewRecord[] = [],
 ): Generator<string> {
   let chunk = "";
-  let view = 0;
-  for (let i = first; i <= last; i++) {
-    while (views[view]?.after === i) chunk += formatView(journal.process, views[view++]!);
-    if (i < last) chunk += formatEvent(journal, i);
-    if (chunk.length < CHUNK_LENGTH) continue;
+  let viewIndex = 0;
+  for (let i = start; i <= end; i++) {
+    while (views[viewIndex]?.after === i) chunk += formatView(journal.process, views[viewIndex++]!);
+    if (i < end) chunk += formatEvent(journal, i);
+    if (chunk.length < OUTPUT_CHUNK_LENGTH) continue;
     yield chunk;
     chunk = "";
   }
@@ -87,27 +87,29 @@ export interface LineBatch {
  */
 export async function* readLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<LineBatch> {
   const decoder = new LosslessDecoder();
-  let rest = "";
-  let overlong = false;
+  let partialLine = "";
+  let isOverlong = false;
   let endsInCr = false;
   for await (const chunk of bytes) {
     const decoded = decoder.decode(chunk, { stream: true });
     if (decoded === "") continue;
     // A chunk may end between the two characters of a CRLF.
-    const text = rest + (endsInCr && decoded.startsWith("\n") ? decoded.slice(1) : decoded);
+    const text = partialLine + (endsInCr && decoded.startsWith("\n") ? decoded.slice(1) : decoded);
     endsInCr = decoded.endsWith("\r");
     const lines: (string | null)[] = text.split(text.includes("\r") ? /\r\n?|\n/ : "\n");
-    rest = lines.pop()!;
+    partialLine = lines.pop()!;
     for (let i = 0; i < lines.length; i++) {
-      if (overlong || lines[i]!.length > MAX_LINE_LENGTH) lines[i] = null;
-      overlong = false;
+      if (isOverlong || lines[i]!.length > MAX_LINE_LENGTH) lines[i] = null;
+      isOverlong = false;
     }
-    if (rest.length > MAX_LINE_LENGTH) {
-      overlong = true;
-      rest = "";
+    if (partialLine.length > MAX_LINE_LENGTH) {
+      isOverlong = true;
+      partialLine = "";
     }
     if (lines.length > 0) yield { lines, isTerminated: true };
   }
-  rest += decoder.decode();
-  if (overlong || rest !== "") yield { lines: [overlong ? null : rest], isTerminated: false };
+  partialLine += decoder.decode();
+  if (isOverlong || partialLine !== "") {
+    yield { lines: [isOverlong ? null : partialLine], isTerminated: false };
+  }
 }

@@ -14,18 +14,19 @@
 
 import { type JsonObject, parseObject } from "./json_values.ts";
 
-const CHARACTERS = String.raw`(?:[^"\\\x00-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*`;
+const STRING_CONTENT = String.raw`(?:[^"\\\x00-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*`;
 const INTEGER = String.raw`-?(?:0|[1-9]\d*)`;
 
 const WHITESPACE = /[ \t\r\n]*/y;
 /** A punctuation mark, a string, a number or a literal. */
 const TOKEN = new RegExp(
-  String.raw`[{}[\]:,]|"${CHARACTERS}"|${INTEGER}(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null`,
+  String.raw`[{}[\]:,]|"${STRING_CONTENT}"|${INTEGER}(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null`,
   "y",
 );
 /** A truncated string, number or literal at the end of the text. */
-const CUT_TOKEN = new RegExp(
-  String.raw`(?:"${CHARACTERS}(?:\\(?:u[\da-fA-F]{0,3})?)?|-|${INTEGER}(?:\.|(?:\.\d+)?[eE][+-]?)` +
+const TRUNCATED_TOKEN = new RegExp(
+  String
+    .raw`(?:"${STRING_CONTENT}(?:\\(?:u[\da-fA-F]{0,3})?)?|-|${INTEGER}(?:\.|(?:\.\d+)?[eE][+-]?)` +
     "|t|tr|tru|f|fa|fal|fals|n|nu|nul)$",
   "y",
 );
@@ -41,17 +42,17 @@ export function readObjectPrefix(text: string): JsonObject | null {
   if (!text.startsWith("{")) return null;
   const closers: string[] = [];
   let expected: Expected = "value";
-  let previous = "";
+  let previousToken = "";
   let completeEnd = 1;
-  for (let at = 0; at < text.length; at += matchAt(WHITESPACE, text, at)!.length) {
-    const token = matchAt(CUT_TOKEN, text, at) ?? matchAt(TOKEN, text, at);
+  for (let offset = 0; offset < text.length; offset += matchAt(WHITESPACE, text, offset)!.length) {
+    const token = matchAt(TRUNCATED_TOKEN, text, offset) ?? matchAt(TOKEN, text, offset);
     if (token === undefined) return null;
-    const next = advance(expected, token, previous, closers);
-    if (next === null || closers.length === 0) return null;
-    if (token === "," && closers.length === 1) completeEnd = at;
-    expected = next;
-    previous = token;
-    at += token.length;
+    const nextExpected = expectAfter(expected, token, previousToken, closers);
+    if (nextExpected === null || closers.length === 0) return null;
+    if (token === "," && closers.length === 1) completeEnd = offset;
+    expected = nextExpected;
+    previousToken = token;
+    offset += token.length;
   }
   return parseObject(`${text.slice(0, completeEnd)}}`);
 }
@@ -60,14 +61,14 @@ export function readObjectPrefix(text: string): JsonObject | null {
  * Returns what may follow a token, or null if the token isn't allowed here. Updates `closers`, the
  * stack of pending closing brackets.
  */
-function advance(
+function expectAfter(
   expected: Expected,
   token: string,
-  previous: string,
+  previousToken: string,
   closers: string[],
 ): Expected | null {
   if (token === "}" || token === "]") {
-    const mayClose = expected === "comma" || previous === "{" || previous === "[";
+    const mayClose = expected === "comma" || previousToken === "{" || previousToken === "[";
     return mayClose && closers.pop() === token ? "comma" : null;
   }
   if (token === ":") return expected === "colon" ? "value" : null;
@@ -79,7 +80,7 @@ function advance(
   return token === "{" ? "key" : "value";
 }
 
-function matchAt(pattern: RegExp, text: string, at: number): string | undefined {
-  pattern.lastIndex = at;
+function matchAt(pattern: RegExp, text: string, offset: number): string | undefined {
+  pattern.lastIndex = offset;
   return pattern.exec(text)?.[0];
 }

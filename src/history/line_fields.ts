@@ -16,12 +16,12 @@ const SEPARATORS = [",", ";", "\t"];
 const REQUIRED_COLUMNS = ["sender", "seq"];
 /** The columns whose values are used. */
 const USED_COLUMNS = ["event", "process", "sender", "seq", "time", "at", "size"];
-const CELL = /^[\p{L}\p{N} ._:+-]*$/u;
+const PLAUSIBLE_CELL = /^[\p{L}\p{N} ._:+-]*$/u;
 /** A column may be unnamed, like the index that pandas writes. */
-const COLUMN = /^(\p{L}[\p{L}\p{N} _.-]*)?$/u;
+const PLAUSIBLE_COLUMN_NAME = /^(\p{L}[\p{L}\p{N} _.-]*)?$/u;
 /**
- * A logger's prefix, such as a timestamp. The remains of a torn event would contain a brace or a
- * quotation mark instead.
+ * A logger's prefix, such as a timestamp. It excludes braces and quotation marks, so that it
+ * doesn't match the remains of a truncated event.
  */
 const LOGGER_PREFIX = /^[^{}"]+(?=\{)/;
 /** The boundary between two objects. */
@@ -65,17 +65,17 @@ function withoutLoggerPrefix(line: string): string {
   return line.startsWith("{") ? line : line.replace(LOGGER_PREFIX, "");
 }
 
-interface Table {
+interface TableFormat {
   readonly separator: string;
   readonly columns: readonly string[];
 }
 
 /** Parses the lines of one file in order, detecting its format from the first line. */
 export class LineParser {
-  #table: Table | null = null;
+  #table: TableFormat | null = null;
   /** The error in the first line, if that looks like a table's header. */
   #headerError: string | null = null;
-  #isFirst = true;
+  #isFirstLine = true;
 
   /**
    * Returns a line's fields, or null for a header or an empty row.
@@ -83,9 +83,9 @@ export class LineParser {
    * @throws {SyntaxError} if the line can't be parsed.
    */
   read(line: string): JsonObject | null {
-    if (this.#isFirst) {
+    if (this.#isFirstLine) {
       if (/^sep=.$/.test(line)) return null; // Excel's separator directive.
-      this.#isFirst = false;
+      this.#isFirstLine = false;
       if (this.#readHeader(line)) return null;
     }
     if (this.#table !== null) return readRow(line, this.#table);
@@ -97,36 +97,39 @@ export class LineParser {
 
   /** Tries to parse a line as the header, and returns whether it is one. */
   #readHeader(line: string): boolean {
-    const separator = SEPARATORS.find((each) => line.includes(each));
+    const separator = SEPARATORS.find((candidate) => line.includes(candidate));
     if (separator === undefined || line.startsWith("{")) return false;
     const cells = splitCells(line, separator);
     const columns = cells.map((cell) => cell.toLowerCase());
-    const missing = REQUIRED_COLUMNS.filter((column) => !columns.includes(column));
-    const twice = USED_COLUMNS.find((column) =>
+    const missingColumns = REQUIRED_COLUMNS.filter((column) => !columns.includes(column));
+    const duplicateColumn = USED_COLUMNS.find((column) =>
       columns.indexOf(column) !== columns.lastIndexOf(column)
     );
-    if (twice !== undefined) this.#headerError = `The table has two columns called ${twice}`;
-    else if (missing.length === 0) this.#table = { separator, columns };
+    if (duplicateColumn !== undefined) {
+      this.#headerError = `The table has two columns called ${duplicateColumn}`;
+    } else if (missingColumns.length === 0) this.#table = { separator, columns };
     else if (/[,;] /.test(line)) return false; // The line is prose.
-    else if (cells.every((cell) => COLUMN.test(cell))) {
+    else if (cells.every((cell) => PLAUSIBLE_COLUMN_NAME.test(cell))) {
       const names = cells.filter((cell) => cell !== "").join(", ");
-      this.#headerError = `The table has the columns ${names}, but not ${missing.join(" and ")}`;
-    } else if (cells.every((cell) => CELL.test(cell))) {
+      this.#headerError = `The table has the columns ${names}, but not ${
+        missingColumns.join(" and ")
+      }`;
+    } else if (cells.every((cell) => PLAUSIBLE_CELL.test(cell))) {
       this.#headerError = "The first line doesn't name the columns, such as process,sender,seq";
     }
     return this.#table !== null;
   }
 }
 
-function readRow(line: string, { separator, columns }: Table): JsonObject | null {
+function readRow(line: string, { separator, columns }: TableFormat): JsonObject | null {
   const cells = splitCells(line, separator);
   if (cells.every((cell) => cell === "")) return null;
   if (cells.length < columns.length) {
     throw new SyntaxError(`The row has only ${cells.length} of ${columns.length} columns`);
   }
   // Only free text in the last column may contain separators.
-  const isLonger = cells.findLastIndex((cell) => cell !== "") >= columns.length;
-  if (isLonger && USED_COLUMNS.includes(columns.at(-1)!)) {
+  const hasExtraCells = cells.findLastIndex((cell) => cell !== "") >= columns.length;
+  if (hasExtraCells && USED_COLUMNS.includes(columns.at(-1)!)) {
     throw new SyntaxError(`The row has more values than the ${columns.length} columns`);
   }
   return Object.fromEntries(

@@ -16,16 +16,18 @@
 export class LosslessDecoder {
   readonly #utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   /** The bytes of an incomplete character at the end of the last chunk. */
-  #rest: Uint8Array = new Uint8Array(0);
+  #incompleteBytes: Uint8Array = new Uint8Array(0);
   #hasStarted = false;
 
   /**
    * Decodes the next chunk; omit `stream` for the last one. A leading byte order mark is dropped.
    */
   decode(chunk: Uint8Array = new Uint8Array(0), { stream = false } = {}): string {
-    const bytes = this.#rest.length === 0 ? chunk : new Uint8Array([...this.#rest, ...chunk]);
-    const end = stream ? endOfComplete(bytes) : bytes.length;
-    this.#rest = bytes.slice(end);
+    const bytes = this.#incompleteBytes.length === 0
+      ? chunk
+      : new Uint8Array([...this.#incompleteBytes, ...chunk]);
+    const end = stream ? findLastCharacterEnd(bytes) : bytes.length;
+    this.#incompleteBytes = bytes.slice(end);
     const text = this.#decode(bytes.subarray(0, end));
     if (this.#hasStarted || text === "") return text;
     this.#hasStarted = true;
@@ -50,49 +52,49 @@ const UNITS_PER_CALL = 8192;
  */
 function escapeInvalid(bytes: Uint8Array): string {
   const units = new Uint16Array(bytes.length);
-  let count = 0;
-  for (let at = 0; at < bytes.length;) {
-    const byte = bytes[at]!;
+  let unitCount = 0;
+  for (let offset = 0; offset < bytes.length;) {
+    const byte = bytes[offset]!;
     if (byte < 0x80) {
-      units[count++] = byte;
-      at++;
+      units[unitCount++] = byte;
+      offset++;
       continue;
     }
-    const length = characterLength(bytes, at);
+    const length = validSequenceLength(bytes, offset);
     if (length === 0) {
-      units[count++] = 0xdc00 + byte;
-      at++;
+      units[unitCount++] = 0xdc00 + byte;
+      offset++;
       continue;
     }
-    const code = codePointAt(bytes, at, length);
-    at += length;
-    if (code < 0x10000) units[count++] = code;
+    const code = codePointAt(bytes, offset, length);
+    offset += length;
+    if (code < 0x10000) units[unitCount++] = code;
     else {
-      units[count++] = 0xd7c0 + (code >> 10);
-      units[count++] = 0xdc00 + (code & 0x3ff);
+      units[unitCount++] = 0xd7c0 + (code >> 10);
+      units[unitCount++] = 0xdc00 + (code & 0x3ff);
     }
   }
   let text = "";
-  for (let from = 0; from < count; from += UNITS_PER_CALL) {
-    const batch = units.subarray(from, Math.min(from + UNITS_PER_CALL, count));
+  for (let batchStart = 0; batchStart < unitCount; batchStart += UNITS_PER_CALL) {
+    const batch = units.subarray(batchStart, Math.min(batchStart + UNITS_PER_CALL, unitCount));
     text += Reflect.apply(String.fromCharCode, null, batch);
   }
   return text;
 }
 
 /** Decodes a valid sequence of two or more bytes. */
-function codePointAt(bytes: Uint8Array, at: number, length: number): number {
-  let code = bytes[at]! & (0x7f >> length);
-  for (let i = 1; i < length; i++) code = code << 6 | bytes[at + i]! & 0x3f;
+function codePointAt(bytes: Uint8Array, offset: number, length: number): number {
+  let code = bytes[offset]! & (0x7f >> length);
+  for (let i = 1; i < length; i++) code = code << 6 | bytes[offset + i]! & 0x3f;
   return code;
 }
 
 /** Returns the end of the last complete character. */
-function endOfComplete(bytes: Uint8Array): number {
-  for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
-    const byte = bytes[at]!;
+function findLastCharacterEnd(bytes: Uint8Array): number {
+  for (let offset = bytes.length - 1; offset >= Math.max(0, bytes.length - 3); offset--) {
+    const byte = bytes[offset]!;
     if (byte < 0x80) break;
-    if (byte >= 0xc0) return at + sequenceLength(byte) > bytes.length ? at : bytes.length;
+    if (byte >= 0xc0) return offset + sequenceLength(byte) > bytes.length ? offset : bytes.length;
   }
   return bytes.length;
 }
@@ -100,22 +102,22 @@ function endOfComplete(bytes: Uint8Array): number {
 /**
  * Returns the length of the multi-byte sequence with this lead byte, or 0 if it isn't a lead byte.
  */
-function sequenceLength(first: number): number {
-  if (first < 0xc2 || first > 0xf4) return 0;
-  return first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+function sequenceLength(leadByte: number): number {
+  if (leadByte < 0xc2 || leadByte > 0xf4) return 0;
+  return leadByte < 0xe0 ? 2 : leadByte < 0xf0 ? 3 : 4;
 }
 
 /**
- * Returns the length of the multi-byte sequence at `at`, or 0 if it is invalid. The bounds come
+ * Returns the length of the multi-byte sequence at `offset`, or 0 if it is invalid. The bounds come
  * from the Unicode standard's table of well-formed sequences (3.9, table 3-7).
  */
-function characterLength(bytes: Uint8Array, at: number): number {
-  const first = bytes[at]!;
-  const length = sequenceLength(first);
-  if (length === 0 || at + length > bytes.length) return 0;
-  const min = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-  const max = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
-  if (bytes[at + 1]! < min || bytes[at + 1]! > max) return 0;
-  for (let i = 2; i < length; i++) if ((bytes[at + i]! & 0xc0) !== 0x80) return 0;
+function validSequenceLength(bytes: Uint8Array, offset: number): number {
+  const leadByte = bytes[offset]!;
+  const length = sequenceLength(leadByte);
+  if (length === 0 || offset + length > bytes.length) return 0;
+  const min = leadByte === 0xe0 ? 0xa0 : leadByte === 0xf0 ? 0x90 : 0x80;
+  const max = leadByte === 0xed ? 0x9f : leadByte === 0xf4 ? 0x8f : 0xbf;
+  if (bytes[offset + 1]! < min || bytes[offset + 1]! > max) return 0;
+  for (let i = 2; i < length; i++) if ((bytes[offset + i]! & 0xc0) !== 0x80) return 0;
   return length;
 }

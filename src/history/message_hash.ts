@@ -9,46 +9,46 @@
 import type { ProcessId } from "../base/process.ts";
 
 /** The sender's multiplier in each lane. The product is added to the sequence number. */
-const SENDER = [0x9e3779b1, 0x85ebca77] as const;
+const SENDER_MULTIPLIERS = [0x9e3779b1, 0x85ebca77] as const;
 
 /** An order-dependent fingerprint of a list of messages. */
 export class SequenceHash {
-  #a = 0;
-  #b = 0;
+  #firstLane = 0;
+  #secondLane = 0;
 
   add(sender: ProcessId, seq: number): void {
-    this.#a = append(this.#a, firstLane(sender, seq));
-    this.#b = append(this.#b, secondLane(sender, seq));
+    this.#firstLane = append(this.#firstLane, hashFirstLane(sender, seq));
+    this.#secondLane = append(this.#secondLane, hashSecondLane(sender, seq));
   }
 
   /** 16 hexadecimal digits. */
   get hex(): string {
-    return hex32(this.#a) + hex32(this.#b);
+    return hex32(this.#firstLane) + hex32(this.#secondLane);
   }
 }
 
 /** An order-independent fingerprint of a collection of messages. */
 export class SetHash {
-  #a = 0;
-  #b = 0;
+  #firstLane = 0;
+  #secondLane = 0;
 
   add(sender: ProcessId, seq: number): void {
-    this.#a = (this.#a + firstLane(sender, seq)) | 0;
-    this.#b = (this.#b + secondLane(sender, seq)) | 0;
+    this.#firstLane = (this.#firstLane + hashFirstLane(sender, seq)) | 0;
+    this.#secondLane = (this.#secondLane + hashSecondLane(sender, seq)) | 0;
   }
 
   /** 16 hexadecimal digits. */
   get hex(): string {
-    return hex32(this.#a) + hex32(this.#b);
+    return hex32(this.#firstLane) + hex32(this.#secondLane);
   }
 }
 
-function firstLane(sender: ProcessId, seq: number): number {
-  return scramble((seq + Math.imul(sender, SENDER[0])) | 0);
+function hashFirstLane(sender: ProcessId, seq: number): number {
+  return scramble((seq + Math.imul(sender, SENDER_MULTIPLIERS[0])) | 0);
 }
 
-function secondLane(sender: ProcessId, seq: number): number {
-  return scramble(~((seq + Math.imul(sender, SENDER[1])) | 0));
+function hashSecondLane(sender: ProcessId, seq: number): number {
+  return scramble(~((seq + Math.imul(sender, SENDER_MULTIPLIERS[1])) | 0));
 }
 
 /**

@@ -9,11 +9,11 @@
 import type { ProcessId } from "../base/process.ts";
 
 /** A sender's table has at most this many slots per event. */
-const TABLE_PER_EVENT = 2;
+const SLOTS_PER_EVENT = 2;
 /** Additional slots, so that short logs with losses need no map. */
-const TABLE_EXTRA = 16;
+const EXTRA_SLOTS = 16;
 /** Senders below this are looked up in an array, the others in a map. */
-const NEAR_SENDERS = 1024;
+const ARRAY_SENDER_LIMIT = 1024;
 
 interface SenderTable {
   readonly sender: ProcessId;
@@ -31,11 +31,11 @@ interface SenderTable {
  * Gives every message of a run an index, from 0.
  *
  * Call `register` for every event, `layOut` once, and `add` for every event again. After that,
- * `find` and `names` can be used.
+ * `find` and `messageIds` can be used.
  */
 export class MessageNumbers {
-  readonly #near: (SenderTable | undefined)[] = [];
-  readonly #far = new Map<ProcessId, SenderTable>();
+  readonly #tablesInArray: (SenderTable | undefined)[] = [];
+  readonly #tablesInMap = new Map<ProcessId, SenderTable>();
   readonly #tables: SenderTable[] = [];
   #size = 0;
 
@@ -49,7 +49,7 @@ export class MessageNumbers {
 
   /** First pass: registers a message. */
   register(sender: ProcessId, seq: number): void {
-    const table = this.#table(sender) ?? this.#open(sender);
+    const table = this.#findTable(sender) ?? this.#createTable(sender);
     table.events++;
     if (seq > table.highestSeq) table.highestSeq = seq;
   }
@@ -57,7 +57,7 @@ export class MessageNumbers {
   /** Between the passes: assigns each sender its range of indices. */
   layOut(): void {
     for (const table of this.#tables) {
-      table.tableSeq = Math.min(table.highestSeq, TABLE_PER_EVENT * table.events + TABLE_EXTRA);
+      table.tableSeq = Math.min(table.highestSeq, SLOTS_PER_EVENT * table.events + EXTRA_SLOTS);
       table.base = this.#size;
       this.#size += table.tableSeq + 1;
     }
@@ -65,17 +65,17 @@ export class MessageNumbers {
 
   /** Second pass: returns the index of a registered message. */
   add(sender: ProcessId, seq: number): number {
-    const table = this.#table(sender)!;
+    const table = this.#findTable(sender)!;
     if (seq <= table.tableSeq) return table.base + seq;
     table.overflow ??= new Map();
-    let number = table.overflow.get(seq);
-    if (number === undefined) table.overflow.set(seq, number = this.#size++);
-    return number;
+    let index = table.overflow.get(seq);
+    if (index === undefined) table.overflow.set(seq, index = this.#size++);
+    return index;
   }
 
   /** Returns a message's index, or -1 if it has none. */
   find(sender: ProcessId, seq: number): number {
-    const table = this.#table(sender);
+    const table = this.#findTable(sender);
     if (table === undefined) return -1;
     if (seq <= table.tableSeq) return table.base + seq;
     return table.overflow?.get(seq) ?? -1;
@@ -88,22 +88,24 @@ export class MessageNumbers {
     for (const table of this.#tables) {
       senders.fill(table.sender, table.base, table.base + table.tableSeq + 1);
       for (let seq = 0; seq <= table.tableSeq; seq++) seqs[table.base + seq] = seq;
-      for (const [seq, number] of table.overflow ?? []) {
-        senders[number] = table.sender;
-        seqs[number] = seq;
+      for (const [seq, index] of table.overflow ?? []) {
+        senders[index] = table.sender;
+        seqs[index] = seq;
       }
     }
     return { senders, seqs };
   }
 
-  #table(sender: ProcessId): SenderTable | undefined {
-    return sender < NEAR_SENDERS ? this.#near[sender] : this.#far.get(sender);
+  #findTable(sender: ProcessId): SenderTable | undefined {
+    return sender < ARRAY_SENDER_LIMIT
+      ? this.#tablesInArray[sender]
+      : this.#tablesInMap.get(sender);
   }
 
-  #open(sender: ProcessId): SenderTable {
+  #createTable(sender: ProcessId): SenderTable {
     const table = { sender, events: 0, highestSeq: 0, base: 0, tableSeq: 0, overflow: null };
-    if (sender < NEAR_SENDERS) this.#near[sender] = table;
-    else this.#far.set(sender, table);
+    if (sender < ARRAY_SENDER_LIMIT) this.#tablesInArray[sender] = table;
+    else this.#tablesInMap.set(sender, table);
     this.#tables.push(table);
     return table;
   }

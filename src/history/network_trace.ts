@@ -18,8 +18,9 @@ export const FLIGHT_FATES = [
 ] as const;
 
 /**
- * `cut`: blocked by a partition. `overflowed`: the receiver's buffer was full. `unheard`: the
- * receiver crashed before reading it. `underway`: the run ended before it arrived.
+ * `cut`: dropped by a partition. `overflowed`: the receiver's buffer was full. `unheard`: the
+ * receiver crashed before reading it. `underway`: still in flight when the run ended. The values
+ * are part of the trace file format.
  */
 export type FlightFate = (typeof FLIGHT_FATES)[number];
 
@@ -53,7 +54,7 @@ export interface Flight {
  *
  * - `late`: a process starts late; `crash`: it is down; `leave`: it is down after a graceful leave.
  * - `pause`: a process is suspended.
- * - `cut`: some links drop everything; `clog`: some links hold everything back.
+ * - `cut`: some links drop everything; `clog`: some links delay everything.
  * - `store`: a store can't commit.
  * - `clock`: a clock was changed while its process was down; this has no duration.
  */
@@ -84,7 +85,7 @@ export interface FaultSpan {
 
 export const TRACED_FAULTS = ["pause", "crash", "slow", "clog", "partition"] as const;
 
-/** A temporary fault. With `slow`, each datagram kept the process busy. */
+/** A temporary fault. With `slow`, the process needs extra time to handle each datagram. */
 export interface TracedFault extends Omit<FaultSpan, "kind"> {
   readonly kind: (typeof TRACED_FAULTS)[number];
 }

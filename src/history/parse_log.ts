@@ -27,17 +27,17 @@ import { readView } from "./view_lines.ts";
 const MAX_SEQ = 2 ** 32 - 1;
 const MAX_SIZE_BYTES = 2 ** 31 - 1;
 /**
- * How many unknown event kinds are counted. As many again are allowed for kinds that may concern
- * messages.
+ * The maximum number of distinct unknown kinds to count. The limit is doubled for kinds that look
+ * like sends or deliveries.
  */
-const MAX_KINDS = 50;
-const ABOUT_MESSAGES = /deliver|cast|^sen[dt]/i;
+const MAX_UNKNOWN_KINDS = 50;
+const MESSAGE_EVENT_PATTERN = /deliver|cast|^sen[dt]/i;
 
 /** The marker at the start of a run in a log. */
 export interface RunMark {
   /**
-   * The run's ID, common to the logs of all its processes. Null if an older comparison server ran
-   * it.
+   * The run's ID, common to the logs of all its processes. Null if the run was started by an older
+   * `mpcomm compare`.
    */
   readonly run: string | null;
   readonly order: string;
@@ -80,35 +80,34 @@ export interface ParsedLog {
   readonly others: ReadonlyMap<string, number>;
 }
 
-interface Part {
+interface PartState {
   mark: RunMark | null;
   isComplete: boolean | null;
   journals: Map<ProcessId, Journal>;
-  /** Whether an event is truncated. */
   isTorn: boolean;
   /** Whether a line follows the truncated event, or a line is unreadable for another reason. */
   hasHoles: boolean;
 }
 
-function newPart(mark: RunMark | null): Part {
-  return { mark, isComplete: null, journals: new Map(), isTorn: false, hasHoles: false };
+function newPart(marker: RunMark | null): PartState {
+  return { mark: marker, isComplete: null, journals: new Map(), isTorn: false, hasHoles: false };
 }
 
 /**
  * Parses a log from UTF-8 bytes.
  *
  * @param file The file's name, for reporting problems.
- * @param keys Numbers the processes; shared by all logs of a folder.
+ * @param numbering Assigns process numbers; shared by all logs of a folder.
  * @param owner The process that the file is named after. It gets the events that name no process.
  * @throws {Error} if the log mentions too many processes.
  */
 export async function parseLog(
   bytes: AsyncIterable<Uint8Array>,
   file: string,
-  keys: ProcessKeys,
+  numbering: ProcessKeys,
   owner: string,
 ): Promise<ParsedLog> {
-  const reader = new LogParser(keys, owner);
+  const parser = new LogParser(numbering, owner);
   const problems: Problem[] = [];
   let line = 0;
   let unreadable = 0;
@@ -116,14 +115,14 @@ export async function parseLog(
     for (const text of lines) {
       line++;
       if (text !== null && text.trim() === "") continue;
-      const reason = reader.read(text);
+      const reason = parser.read(text);
       if (reason === null) continue;
       unreadable++;
       if (problems.length < MAX_PROBLEMS) problems.push({ file, line, reason });
     }
   }
-  const { others, isAnonymous, isMixed } = reader;
-  return { parts: reader.parts(), problems, unreadable, isAnonymous, isMixed, others };
+  const { others, isAnonymous, isMixed } = parser;
+  return { parts: parser.parts(), problems, unreadable, isAnonymous, isMixed, others };
 }
 
 class LogParser {
@@ -131,34 +130,34 @@ class LogParser {
   /** Whether there are events, and none has named a process yet. */
   isAnonymous = false;
   /** Whether any event names its process. */
-  #hasNamed = false;
+  #hasNamedEvent = false;
   /** Whether any event's process is neither named nor implied by its sender. */
-  #hasUnnamed = false;
+  #hasUnnamedEvent = false;
   /** Whether a view was read. Until then, an event called "view" may mean something else. */
   #hasViews = false;
-  readonly #keys: ProcessKeys;
+  readonly #numbering: ProcessKeys;
   readonly #owner: string;
-  readonly #fields = new LineParser();
-  readonly #parts: Part[] = [newPart(null)];
+  readonly #lineParser = new LineParser();
+  readonly #parts: PartState[] = [newPart(null)];
   /** The process for events that don't name one; null until it is known. */
-  #process: ProcessId | null = null;
+  #defaultProcess: ProcessId | null = null;
 
-  constructor(keys: ProcessKeys, owner: string) {
-    this.#keys = keys;
+  constructor(numbering: ProcessKeys, owner: string) {
+    this.#numbering = numbering;
     this.#owner = owner;
   }
 
   get isMixed(): boolean {
-    return this.#hasNamed && this.#hasUnnamed;
+    return this.#hasNamedEvent && this.#hasUnnamedEvent;
   }
 
   parts(): LogPart[] {
     return this.#parts.filter(({ mark, journals }) => mark !== null || journals.size > 0)
-      .map(({ mark, isComplete, journals, isTorn, hasHoles }) => ({
+      .map(({ mark, isComplete, journals, isTorn: hasTruncatedEvent, hasHoles }) => ({
         mark,
         isComplete,
         journals: [...journals.values()],
-        hasHoles: hasHoles || (isTorn && mark === null),
+        hasHoles: hasHoles || (hasTruncatedEvent && mark === null),
       }));
   }
 
@@ -166,7 +165,7 @@ class LogParser {
   read(line: string | null): string | null {
     const reason = line === null
       ? "Line too long: put each event on its own line"
-      : this.#read(line);
+      : this.#parseLine(line);
     // After a start marker, this is already the new part.
     const part = this.#parts.at(-1)!;
     if (part.isTorn) part.hasHoles = true;
@@ -177,10 +176,10 @@ class LogParser {
     return reason;
   }
 
-  #read(line: string): string | null {
+  #parseLine(line: string): string | null {
     let fields: JsonObject | null;
     try {
-      fields = this.#fields.read(line);
+      fields = this.#lineParser.read(line);
     } catch (error) {
       return (error as SyntaxError).message;
     }
@@ -189,20 +188,22 @@ class LogParser {
     if (event === undefined) return describeMissingKind(fields);
     if (event === "") return '"event" is empty';
     if (typeof event !== "string") return `"event" is ${formatValue(event)}, not a string`;
-    const kind = KIND_NUMBERS.get(event);
+    const kind = KIND_CODES.get(event);
     if (kind !== undefined) return this.#append(kind, fields);
-    const isRead = event === "view" ? this.#readView(fields) : this.#readMark(event, fields);
-    if (isRead) return null;
+    const isRecognized = event === "view"
+      ? this.#readView(fields)
+      : this.#readMarker(event, fields);
+    if (isRecognized) return null;
     if (event === "view" && this.#hasViews) {
       return 'Not a valid view: check "process", "number", "members", "left" and "restored"';
     }
-    this.#countOther(event);
+    this.#countIgnoredKind(event);
     return null;
   }
 
-  #countOther(kind: string): void {
+  #countIgnoredKind(kind: string): void {
     const count = this.others.get(kind) ?? 0;
-    const limit = ABOUT_MESSAGES.test(kind) ? 2 * MAX_KINDS : MAX_KINDS;
+    const limit = MESSAGE_EVENT_PATTERN.test(kind) ? 2 * MAX_UNKNOWN_KINDS : MAX_UNKNOWN_KINDS;
     if (count > 0 || this.others.size < limit) this.others.set(kind, count + 1);
   }
 
@@ -211,13 +212,13 @@ class LogParser {
       return describeMissingField("sender", fields);
     }
     if (fields.seq === undefined) return describeMissingField("seq", fields);
-    if (fields.process !== undefined) this.#hasNamed = true;
+    if (fields.process !== undefined) this.#hasNamedEvent = true;
     // A multicast's process is its sender.
     const process = this.#resolveProcess(
       fields.process ?? (kind === MULTICAST ? fields.sender : null),
     );
     if (process < 0) return describeBadProcess("process", fields.process ?? fields.sender);
-    const sender = fields.sender === undefined ? process : this.#keys.add(fields.sender);
+    const sender = fields.sender === undefined ? process : this.#numbering.add(fields.sender);
     if (sender < 0) return describeBadProcess("sender", fields.sender);
     if (kind === MULTICAST && sender !== process) {
       return `"process" is ${
@@ -243,10 +244,10 @@ class LogParser {
 
   /** Parses a view event. Returns whether the event is a valid view. */
   #readView(fields: JsonObject): boolean {
-    const process = this.#keys.add(fields.process);
+    const process = this.#numbering.add(fields.process);
     if (process < 0) return false;
-    const after = this.#parts.at(-1)!.journals.get(process)?.length ?? 0;
-    const view = readView(fields, after, this.#keys);
+    const eventCount = this.#parts.at(-1)!.journals.get(process)?.length ?? 0;
+    const view = readView(fields, eventCount, this.#numbering);
     if (view === null) return false;
     this.#getJournal(this.#resolveProcess(fields.process)).view(view);
     this.#hasViews = true;
@@ -260,47 +261,47 @@ class LogParser {
     return journal;
   }
 
-  #resolveProcess(named: unknown): number {
-    if (named === undefined || named === null) {
-      this.#hasUnnamed = true;
-      if (this.#process === null) {
+  #resolveProcess(processKey: unknown): number {
+    if (processKey === undefined || processKey === null) {
+      this.#hasUnnamedEvent = true;
+      if (this.#defaultProcess === null) {
         this.isAnonymous = true;
-        this.#process = this.#keys.add(this.#owner);
+        this.#defaultProcess = this.#numbering.add(this.#owner);
       }
-      return this.#process;
+      return this.#defaultProcess;
     }
-    const number = this.#keys.add(named);
+    const number = this.#numbering.add(processKey);
     if (number < 0) return number;
-    if (this.isAnonymous) this.#adopt(number);
-    this.#process ??= number;
+    if (this.isAnonymous) this.#reassignAnonymousEvents(number);
+    this.#defaultProcess ??= number;
     return number;
   }
 
   /** Reassigns the earlier events, which named no process, to the first process that is named. */
-  #adopt(process: ProcessId): void {
+  #reassignAnonymousEvents(process: ProcessId): void {
     const { journals } = this.#parts.at(-1)!;
-    const columns = journals.get(this.#process!)?.columns();
-    journals.delete(this.#process!);
+    const columns = journals.get(this.#defaultProcess!)?.columns();
+    journals.delete(this.#defaultProcess!);
     if (columns !== undefined) {
       columns.kind.forEach((kind, i) => {
         if (kind === MULTICAST) columns.sender[i] = process;
       });
       journals.set(process, new Journal(process, columns));
     }
-    this.#process = process;
+    this.#defaultProcess = process;
     this.isAnonymous = false;
   }
 
   /** Parses a run's start or end marker. Returns whether the event is one. */
-  #readMark(event: string, fields: JsonObject): boolean {
+  #readMarker(event: string, fields: JsonObject): boolean {
     if (event === "start") {
-      const mark = toMark(fields);
+      const mark = parseMarker(fields);
       if (mark === null) return false;
-      this.#process = this.#keys.add(mark.process);
-      const { mark: earlier, journals, hasHoles } = this.#parts.at(-1)!;
+      this.#defaultProcess = this.#numbering.add(mark.process);
+      const { mark: previousMarker, journals, hasHoles } = this.#parts.at(-1)!;
       const part = newPart(mark);
       // Unreadable lines before the first run count against that run.
-      part.hasHoles = hasHoles && earlier === null && journals.size === 0;
+      part.hasHoles = hasHoles && previousMarker === null && journals.size === 0;
       this.#parts.push(part);
       return true;
     }
@@ -311,7 +312,7 @@ class LogParser {
   }
 }
 
-const KIND_NUMBERS = new Map<unknown, number>(EVENT_KINDS.map((kind, number) => [kind, number]));
+const KIND_CODES = new Map<unknown, number>(EVENT_KINDS.map((kind, number) => [kind, number]));
 
 /**
  * The fields allowed in a delivery without an `event`. Any other field suggests a different kind of
@@ -339,15 +340,15 @@ function isDelivery(fields: JsonObject): boolean {
 
 /** Explains why an event without a kind is rejected. */
 function describeMissingKind(fields: JsonObject): string {
-  const others = Object.keys(fields).filter((name) => !DELIVERY_FIELDS.has(name));
-  if (!("sender" in fields && "seq" in fields) || others.length > 3) {
+  const unknownFields = Object.keys(fields).filter((name) => !DELIVERY_FIELDS.has(name));
+  if (!("sender" in fields && "seq" in fields) || unknownFields.length > 3) {
     return describeMissingField("event", fields);
   }
-  const names = others.map(formatValue).join(", ");
+  const names = unknownFields.map(formatValue).join(", ");
   return `"event" is missing, and ${names} may mean that this isn't a delivery`;
 }
 
-function toMark({ run, order, process, peers, name }: JsonObject): RunMark | null {
+function parseMarker({ run, order, process, peers, name }: JsonObject): RunMark | null {
   if (typeof order !== "string" || !isIntegerIn(peers, 1, Infinity)) return null;
   if (!isIntegerIn(process, 0, peers - 1)) return null;
   if (peers > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
@@ -376,7 +377,7 @@ function toTime(value: unknown): Millis {
 function describeMissingField(name: string, fields: JsonObject): string {
   const names = Object.keys(fields).slice(0, 8).map((field) => formatValue(field));
   if (names.length === 0) return `"${name}" is missing`;
-  return `"${name}" is missing; there are only ${names.join(", ")}`;
+  return `"${name}" is missing (fields found: ${names.join(", ")})`;
 }
 
 function describeBadProcess(name: string, value: unknown): string {
@@ -385,7 +386,7 @@ function describeBadProcess(name: string, value: unknown): string {
   }, neither a name nor a whole number from 0 to ${NUMBER_MAX}`;
 }
 
-const SHOWN_LENGTH = 40;
+const MAX_SHOWN_LENGTH = 40;
 
 /** Formats a value from a file for an error message: truncated, and without control characters. */
 function formatValue(value: unknown): string {
@@ -393,5 +394,5 @@ function formatValue(value: unknown): string {
     /[^\x20-\x7e]/g,
     "?",
   );
-  return text.length > SHOWN_LENGTH ? text.slice(0, SHOWN_LENGTH - 3) + "..." : text;
+  return text.length > MAX_SHOWN_LENGTH ? text.slice(0, MAX_SHOWN_LENGTH - 3) + "..." : text;
 }

@@ -21,15 +21,15 @@ export function tooManyProcesses(): Error {
 
 /** The largest numeric identifier, enough for ports and operating system process IDs. */
 export const NUMBER_MAX = 2 ** 32 - 1;
-const NAME_LENGTH_MAX = 128;
+const MAX_NAME_LENGTH = 128;
 // Control characters, and separators that count as line breaks.
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029]/u;
 /** Spreadsheets and pandas write 3.0 for 3 where a column has gaps. */
-const DIGITS = /^(0|[1-9]\d{0,9})(\.0)?$/;
+const INTEGER_PATTERN = /^(0|[1-9]\d{0,9})(\.0)?$/;
 
 /** The processes that a folder's logs mention, indexed in order of first mention. */
 export class ProcessKeys {
-  readonly #numbers = new Map<ProcessKey, number>();
+  readonly #indexByKey = new Map<ProcessKey, number>();
   readonly #keys: ProcessKey[] = [];
 
   /**
@@ -38,23 +38,23 @@ export class ProcessKeys {
    * @throws {Error} if there are too many processes.
    */
   add(value: unknown): number {
-    const known = this.#numbers.get(value as ProcessKey);
-    if (known !== undefined) return known;
+    const existingIndex = this.#indexByKey.get(value as ProcessKey);
+    if (existingIndex !== undefined) return existingIndex;
     const key = toKey(value);
     if (key === null) return -1;
-    let number = this.#numbers.get(key);
-    if (number === undefined) {
-      // A process may have a second key: the name of its file.
+    let index = this.#indexByKey.get(key);
+    if (index === undefined) {
+      // The limit is doubled because a process may have a second key: the name of its file.
       if (this.#keys.length === 2 * MAX_LOGGED_PROCESSES) throw tooManyProcesses();
-      number = this.#keys.push(key) - 1;
-      this.#numbers.set(key, number);
+      index = this.#keys.push(key) - 1;
+      this.#indexByKey.set(key, index);
     }
-    return number;
+    return index;
   }
 
   /** Returns the key of the process with this index. */
-  keyOf(number: number): ProcessKey {
-    return this.#keys[number]!;
+  keyOf(index: number): ProcessKey {
+    return this.#keys[index]!;
   }
 }
 
@@ -67,6 +67,6 @@ export function toKey(value: unknown): ProcessKey | null {
   if (typeof value !== "string") return null;
   // Unicode can encode the same letter in several ways.
   const name = value.trim().normalize("NFKC");
-  if (DIGITS.test(name)) return toKey(Number(name));
-  return name !== "" && name.length <= NAME_LENGTH_MAX && !UNPRINTABLE.test(name) ? name : null;
+  if (INTEGER_PATTERN.test(name)) return toKey(Number(name));
+  return name !== "" && name.length <= MAX_NAME_LENGTH && !UNPRINTABLE.test(name) ? name : null;
 }

@@ -23,9 +23,12 @@ export interface Run {
    * Includes every process without a journal.
    */
   readonly incomplete: ReadonlySet<ProcessId>;
-  /** The incomplete processes whose journals are missing their last events. */
+  /** The incomplete processes whose journals are truncated. The name comes from `run.json`. */
   readonly cut?: ReadonlySet<ProcessId>;
-  /** Maps each restarted process's new number to its previous one. */
+  /**
+   * Restarts: maps each restarted process's new number to its previous one. The name comes from
+   * `run.json`.
+   */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId>;
 }
 
@@ -51,20 +54,20 @@ export interface RunFacts {
   readonly metadata: Readonly<Record<string, unknown>>;
 }
 
-/** Formats the facts as one line of JSON. Metadata can't override the other fields. */
-export function formatRunFacts(facts: RunFacts): string {
+/** Formats a run's info as one line of JSON. Metadata can't override the other fields. */
+export function formatRunFacts(info: RunFacts): string {
   return JSON.stringify({
-    ...facts.metadata,
-    processes: facts.processes,
-    incomplete: sorted(facts.incomplete),
-    ...(facts.cut === undefined ? {} : { cut: sorted(facts.cut) }),
-    ...(facts.returns?.size ? { returns: [...facts.returns] } : {}),
-    latencyOf: facts.latencyOf,
-    events: facts.events,
+    ...info.metadata,
+    processes: info.processes,
+    incomplete: sortProcesses(info.incomplete),
+    ...(info.cut === undefined ? {} : { cut: sortProcesses(info.cut) }),
+    ...(info.returns?.size ? { returns: [...info.returns] } : {}),
+    latencyOf: info.latencyOf,
+    events: info.events,
   }) + "\n";
 }
 
-function sorted(processes: ReadonlySet<ProcessId>): ProcessId[] {
+function sortProcesses(processes: ReadonlySet<ProcessId>): ProcessId[] {
   return [...processes].sort((a, b) => a - b);
 }
 
@@ -91,15 +94,15 @@ export function parseRunFacts(
   if (!isIntegerIn(processes, 1, MAX_PROCESSES)) {
     throw new RangeError(`"processes" is not a whole number from 1 to ${MAX_PROCESSES}`);
   }
-  const isList = (value: unknown): value is ProcessId[] =>
+  const isProcessList = (value: unknown): value is ProcessId[] =>
     Array.isArray(value) && value.every((p) => isIntegerIn(p, 0, processes - 1));
-  if (!isList(incomplete)) {
+  if (!isProcessList(incomplete)) {
     throw new RangeError(`"incomplete" is not a list of process numbers below ${processes}`);
   }
-  if (cut !== undefined && !isList(cut)) {
+  if (cut !== undefined && !isProcessList(cut)) {
     throw new RangeError(`"cut" is not a list of process numbers below ${processes}`);
   }
-  const isPair = (value: unknown) => isList(value) && value.length === 2;
+  const isPair = (value: unknown) => isProcessList(value) && value.length === 2;
   if (returns !== undefined && !(Array.isArray(returns) && returns.every(isPair))) {
     throw new RangeError(`"returns" is not a list of pairs of process numbers below ${processes}`);
   }

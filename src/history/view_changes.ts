@@ -1,4 +1,4 @@
-/** A summary of the membership changes during a run. */
+/** A summary of a run's membership changes. The field names are part of the JSON output. */
 
 import type { Millis, ProcessId } from "../base/process.ts";
 import type { Departure } from "../base/view_record.ts";
@@ -8,7 +8,7 @@ export interface ViewChanges {
   readonly count: number;
   /** In chronological order. */
   readonly departures: readonly Departed[];
-  /** The longest that a view change blocked a process; null if unknown. */
+  /** The longest time that a view change stalled a process; null if unknown. */
   readonly longestStandstillMs: Millis | null;
   /** The longest that a view change delayed the delivery of a received message; null if unknown. */
   readonly longestWaitMs: Millis | null;
@@ -17,7 +17,7 @@ export interface ViewChanges {
 /** A process that left the group or was excluded. */
 export interface Departed {
   readonly process: ProcessId;
-  /** Whether it left gracefully, exited or fell silent. */
+  /** Whether it left gracefully, exited or timed out. */
   readonly why: Departure;
   /** The number of the first view without it. */
   readonly view: number;

@@ -14,7 +14,7 @@ import type { Departure, ViewRecord } from "../base/view_record.ts";
 import { isIntegerIn, isObject, isTime, type JsonObject } from "./json_values.ts";
 import type { ProcessKeys } from "./process_keys.ts";
 
-const DEPARTURES: readonly unknown[] = ["left", "ended", "silent"] satisfies Departure[];
+const DEPARTURE_REASONS: readonly unknown[] = ["left", "ended", "silent"] satisfies Departure[];
 
 export function formatView(process: ProcessId, view: ViewRecord): string {
   const { number, members, left, restored, since, at } = view;
@@ -35,38 +35,42 @@ export function formatView(process: ProcessId, view: ViewRecord): string {
  * Parses a view, or returns null if the fields aren't a valid one.
  *
  * @param after The number of events before the view.
- * @param keys Numbers the processes.
+ * @param numbering Assigns process numbers.
  */
-export function readView(fields: JsonObject, after: number, keys: ProcessKeys): ViewRecord | null {
+export function readView(
+  fields: JsonObject,
+  after: number,
+  numbering: ProcessKeys,
+): ViewRecord | null {
   const { number, members, left = [], restored = 0, since = NaN, at = NaN } = fields;
   if (!isIntegerIn(number, 1, Number.MAX_SAFE_INTEGER) || !isIntegerIn(restored, 0, after)) {
     return null;
   }
   if (!Array.isArray(members) || !Array.isArray(left)) return null;
-  const isDeparture = (value: unknown) => isObject(value) && DEPARTURES.includes(value.why);
+  const isDeparture = (value: unknown) => isObject(value) && DEPARTURE_REASONS.includes(value.why);
   if (!left.every(isDeparture)) return null;
   const view = {
     after,
     restored,
     number,
-    members: members.map((member) => keys.add(member)),
-    left: left.map(({ process, why }) => ({ process: keys.add(process), why })),
+    members: members.map((member) => numbering.add(member)),
+    left: left.map(({ process, why }) => ({ process: numbering.add(process), why })),
     since: isTime(since) ? since : NaN,
     at: isTime(at) ? at : NaN,
   };
-  const isKnown = view.members.every((p) => p >= 0) &&
+  const areProcessesValid = view.members.every((p) => p >= 0) &&
     view.left.every(({ process }) => process >= 0);
-  return isKnown ? view : null;
+  return areProcessesValid ? view : null;
 }
 
 /** Returns a copy of the view with its processes renumbered. */
 export function renumberView(
   view: ViewRecord,
-  numberOf: (process: ProcessId) => ProcessId,
+  renumber: (process: ProcessId) => ProcessId,
 ): ViewRecord {
   return {
     ...view,
-    members: view.members.map(numberOf),
-    left: view.left.map(({ process, why }) => ({ process: numberOf(process), why })),
+    members: view.members.map(renumber),
+    left: view.left.map(({ process, why }) => ({ process: renumber(process), why })),
   };
 }

@@ -26,22 +26,31 @@ export function measureViewWaits(journal: Journal): ViewWait[] {
   const waits = views.map(() => ({ waiting: 0, longestMs: 0 }));
   const { kind, sender, seq, at } = journal.columns();
   const arrivals = new Map<number, number>();
-  for (let event = 0; event < kind.length; event++) {
-    const message = sender[event]! * 2 ** 32 + seq[event]!;
-    if (kind[event] !== DELIVER) {
-      if (!arrivals.has(message)) arrivals.set(message, event);
+  for (let eventIndex = 0; eventIndex < kind.length; eventIndex++) {
+    const messageKey = sender[eventIndex]! * 2 ** 32 + seq[eventIndex]!;
+    if (kind[eventIndex] !== DELIVER) {
+      if (!arrivals.has(messageKey)) arrivals.set(messageKey, eventIndex);
       continue;
     }
-    const arrival = arrivals.get(message);
-    arrivals.delete(message);
+    const arrivalIndex = arrivals.get(messageKey);
+    arrivals.delete(messageKey);
     // A message that was delivered on arrival didn't wait.
-    if (arrival === undefined || !(at[event]! - at[arrival]! >= IMMEDIATE_MS)) continue;
-    for (let view = views.length - 1; view >= 0 && views[view]!.after > arrival; view--) {
-      if (views[view]!.since > at[event]!) continue;
-      waits[view]!.waiting++;
+    if (arrivalIndex === undefined || !(at[eventIndex]! - at[arrivalIndex]! >= IMMEDIATE_MS)) {
+      continue;
+    }
+    for (
+      let viewIndex = views.length - 1;
+      viewIndex >= 0 && views[viewIndex]!.after > arrivalIndex;
+      viewIndex--
+    ) {
+      if (views[viewIndex]!.since > at[eventIndex]!) continue;
+      waits[viewIndex]!.waiting++;
       // Time before the previous view is attributed to that view.
-      const since = Math.max(at[arrival]!, views[view - 1]?.at ?? -Infinity);
-      waits[view]!.longestMs = Math.max(waits[view]!.longestMs, views[view]!.at - since);
+      const since = Math.max(at[arrivalIndex]!, views[viewIndex - 1]?.at ?? -Infinity);
+      waits[viewIndex]!.longestMs = Math.max(
+        waits[viewIndex]!.longestMs,
+        views[viewIndex]!.at - since,
+      );
     }
   }
   return waits;

@@ -65,10 +65,10 @@ interface Entry extends Destination {
 interface NamedPeer extends Address {
   /** The result of the last successful lookup. */
   listed: readonly string[];
-  /** The address that answered last, listed or not. */
+  /** The address that answered last, even if the name no longer resolves to it. */
   chosen: string | null;
   isSilent: boolean;
-  /** Whether anything has arrived from `chosen` since the last check. */
+  /** Whether anything has arrived from `activeIp` since the last check. */
   isHeard: boolean;
   checkAt: number;
   /** When the last lookup finished; Infinity during a lookup. */
@@ -83,8 +83,8 @@ export class AddressBook {
   readonly #ownPort: number;
   readonly #system: AddressBookSystem;
   readonly #entries = new Map<string, Entry>();
-  /** The named entries, indexed by each IP address that they list or have chosen. */
-  readonly #byHostname = new Map<string, Set<Entry>>();
+  /** The named entries, indexed by each of their resolved and active IP addresses. */
+  readonly #entriesByIp = new Map<string, Set<Entry>>();
 
   /** Overwrites the socket's `onHeard`, so a socket can have only one address book. */
   constructor(
@@ -94,7 +94,7 @@ export class AddressBook {
     this.#family = socket.address.host.includes(":") ? 6 : 4;
     this.#ownPort = socket.address.port;
     this.#system = system;
-    socket.onHeard = (from) => this.#hear(from);
+    socket.onHeard = (from) => this.#onReceive(from);
   }
 
   /** Returns the current destination. Call it for each datagram. */
@@ -102,7 +102,7 @@ export class AddressBook {
     const key = formatAddress(address);
     const entry = this.#entries.get(key) ?? this.#add(key, address);
     const { peer } = entry;
-    if (peer !== null && this.#system.now() >= peer.checkAt) this.#check(entry, peer);
+    if (peer !== null && this.#system.now() >= peer.checkAt) this.#checkSilence(entry, peer);
     return entry;
   }
 
@@ -120,43 +120,43 @@ export class AddressBook {
       round: 0,
     };
     const addresses = family === this.#family ? [udpAddress(host, port)] : [];
-    const entry = { index: this.#nextIndex(), addresses, peer };
+    const entry = { index: this.#allocateIndex(), addresses, peer };
     this.#entries.set(key, entry);
     return entry;
   }
 
   /** When the cache is full, evicts the oldest entry and reuses its index. */
-  #nextIndex(): number {
+  #allocateIndex(): number {
     const oldest = this.#entries.entries().next().value;
     if (oldest === undefined || this.#entries.size < MAX_ENTRIES) return this.#entries.size;
     const [key, entry] = oldest;
     this.#entries.delete(key);
-    if (entry.peer !== null) this.#update(entry, entry.peer, [], null);
+    if (entry.peer !== null) this.#updateAddresses(entry, entry.peer, [], null);
     return entry.index;
   }
 
-  #hear({ hostname, port }: Deno.NetAddr): void {
-    if (this.#byHostname.size === 0) return;
-    const entries = this.#byHostname.get(hostname);
+  #onReceive({ hostname, port }: Deno.NetAddr): void {
+    if (this.#entriesByIp.size === 0) return;
+    const entries = this.#entriesByIp.get(hostname);
     if (entries === undefined) return;
-    // Collect first, because `#choose` modifies the set.
-    let answered: Entry[] | undefined;
+    // Collect first, because `#setActiveIp` modifies the set.
+    let answeredEntries: Entry[] | undefined;
     for (const entry of entries) {
       const peer = entry.peer!;
       if (peer.port !== port) continue;
-      if (peer.isSilent) (answered ??= []).push(entry);
+      if (peer.isSilent) (answeredEntries ??= []).push(entry);
       else if (peer.chosen === hostname) peer.isHeard = true;
     }
-    answered?.forEach((entry) => this.#choose(entry, entry.peer!, hostname));
+    answeredEntries?.forEach((entry) => this.#setActiveIp(entry, entry.peer!, hostname));
   }
 
-  #choose(entry: Entry, peer: NamedPeer, hostname: string): void {
+  #setActiveIp(entry: Entry, peer: NamedPeer, hostname: string): void {
     peer.isSilent = false;
     peer.isHeard = true;
-    this.#update(entry, peer, peer.listed, hostname);
+    this.#updateAddresses(entry, peer, peer.listed, hostname);
   }
 
-  #check(entry: Entry, peer: NamedPeer): void {
+  #checkSilence(entry: Entry, peer: NamedPeer): void {
     const now = this.#system.now();
     peer.checkAt = now + SILENCE_MS;
     if (peer.isSilent) peer.round++;
@@ -164,63 +164,77 @@ export class AddressBook {
     peer.isHeard = false;
     const isReassigned = this.#isReassigned(peer);
     if (isReassigned) peer.isSilent = true;
-    if (peer.isSilent) this.#update(entry, peer, peer.listed, isReassigned ? null : peer.chosen);
+    if (peer.isSilent) {
+      this.#updateAddresses(entry, peer, peer.listed, isReassigned ? null : peer.chosen);
+    }
     const intervalMs = peer.isSilent || this.#isShared(peer) ? LOOK_UP_AGAIN_MS : REFRESH_MS;
     if (now - peer.resolvedAt >= intervalMs) void this.#lookUp(entry, peer);
   }
 
   /**
-   * Whether another name with the same port lists the chosen address, so that one of the two may be
-   * stale.
+   * Whether another name with the same port resolves to the active address, so that one of the two
+   * may be stale.
    */
   #isShared(peer: NamedPeer): boolean {
-    for (const { peer: other } of this.#byHostname.get(peer.chosen ?? "") ?? []) {
-      if (other !== peer && other!.port === peer.port && other!.listed.includes(peer.chosen!)) {
+    for (const { peer: otherPeer } of this.#entriesByIp.get(peer.chosen ?? "") ?? []) {
+      if (
+        otherPeer !== peer && otherPeer!.port === peer.port &&
+        otherPeer!.listed.includes(peer.chosen!)
+      ) {
         return true;
       }
     }
     return false;
   }
 
-  /** Whether the chosen address now belongs to another peer, or to this socket. */
+  /** Whether the active address now belongs to another peer, or to this socket. */
   #isReassigned(peer: NamedPeer): boolean {
-    const { chosen, listed, port } = peer;
-    if (chosen === null || listed.includes(chosen)) return false;
-    return this.#isShared(peer) || this.#entries.has(formatAddress({ host: chosen, port })) ||
-      port === this.#ownPort && isOwnHost(chosen);
+    const { chosen: activeIp, listed: resolvedIps, port } = peer;
+    if (activeIp === null || resolvedIps.includes(activeIp)) return false;
+    return this.#isShared(peer) || this.#entries.has(formatAddress({ host: activeIp, port })) ||
+      port === this.#ownPort && isOwnHost(activeIp);
   }
 
   async #lookUp(entry: Entry, peer: NamedPeer): Promise<void> {
     peer.resolvedAt = Infinity;
-    const listed = await this.#system.resolve(peer.host, { family: this.#family })
+    const resolvedIps = await this.#system.resolve(peer.host, { family: this.#family })
       .catch(() => peer.listed);
     peer.resolvedAt = this.#system.now();
     const isEvicted = this.#entries.get(formatAddress(peer)) !== entry;
-    if (!isEvicted) this.#update(entry, peer, listed, peer.chosen);
+    if (!isEvicted) this.#updateAddresses(entry, peer, resolvedIps, peer.chosen);
   }
 
   /** Updates a peer's addresses, the reverse index and the destination. */
-  #update(entry: Entry, peer: NamedPeer, listed: readonly string[], chosen: string | null): void {
+  #updateAddresses(
+    entry: Entry,
+    peer: NamedPeer,
+    resolvedIps: readonly string[],
+    activeIp: string | null,
+  ): void {
     for (const hostname of candidateAddresses(peer)) {
-      const entries = this.#byHostname.get(hostname)!;
+      const entries = this.#entriesByIp.get(hostname)!;
       entries.delete(entry);
-      if (entries.size === 0) this.#byHostname.delete(hostname);
+      if (entries.size === 0) this.#entriesByIp.delete(hostname);
     }
-    peer.listed = listed;
-    peer.chosen = chosen;
+    peer.listed = resolvedIps;
+    peer.chosen = activeIp;
     const candidates = candidateAddresses(peer);
     for (const hostname of candidates) {
-      this.#byHostname.set(hostname, (this.#byHostname.get(hostname) ?? new Set()).add(entry));
+      this.#entriesByIp.set(hostname, (this.#entriesByIp.get(hostname) ?? new Set()).add(entry));
     }
-    const hostnames = peer.isSilent || chosen === null
+    const hostnames = peer.isSilent || activeIp === null
       ? selectForRound(candidates, peer.round)
-      : [chosen];
+      : [activeIp];
     entry.addresses = hostnames.map((hostname) => udpAddress(hostname, peer.port));
   }
 }
 
-function candidateAddresses({ listed, chosen }: NamedPeer): readonly string[] {
-  return chosen === null || listed.includes(chosen) ? listed : [...listed, chosen];
+function candidateAddresses(
+  { listed: resolvedIps, chosen: activeIp }: NamedPeer,
+): readonly string[] {
+  return activeIp === null || resolvedIps.includes(activeIp)
+    ? resolvedIps
+    : [...resolvedIps, activeIp];
 }
 
 /** Returns this round's addresses. They are sorted first, because name servers shuffle them. */

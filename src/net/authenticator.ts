@@ -14,7 +14,7 @@ export type { Refusal, Refusals };
  * sent to the peer, and `mirrored` is the same refusal from the peer's point of view. Other
  * refusals are accidents or attacks, and are only counted. The `remote` texts are wire format.
  */
-const REPORTED = {
+const REPORTED_REFUSALS = {
   open: {
     local: "has no secret, so it can't take part in this closed group",
     remote: "this group is closed: give its secret with --secret-file",
@@ -47,23 +47,26 @@ export class RejectedError extends Error {}
 export class ClosedInHandshake extends RejectedError {}
 
 /** A refusal that is reported to both sides. */
-export type ReportedRefusal = keyof typeof REPORTED;
+export type ReportedRefusal = keyof typeof REPORTED_REFUSALS;
 
 /** Returns the reason to send to the peer, or null if this refusal is only counted. */
 export function remoteReason(reason: Refusal): string | null {
-  return isReported(reason) ? REPORTED[reason].remote : null;
+  return isReported(reason) ? REPORTED_REFUSALS[reason].remote : null;
 }
 
 function isReported(reason: string): reason is ReportedRefusal {
-  return Object.hasOwn(REPORTED, reason);
+  return Object.hasOwn(REPORTED_REFUSALS, reason);
 }
 
-/** The most hosts to warn about. A warning is repeated only after `QUIET_MS` without a refusal. */
+/**
+ * The most hosts to warn about. A warning is repeated only after `REWARN_AFTER_MS` without a
+ * refusal.
+ */
 const MAX_TRACKED_HOSTS = 100;
-const QUIET_MS = 60_000;
+const REWARN_AFTER_MS = 60_000;
 
 /** How often each key has occurred, and when it last did. */
-type Counts = Map<string, { count: number; at: number }>;
+type OccurrenceCounts = Map<string, { count: number; at: number }>;
 
 /** Encryption and authentication with a group's secret. */
 export interface Seal {
@@ -104,21 +107,21 @@ export class Authenticator {
   /** Null in an open group. */
   readonly seal: Seal | null;
   readonly #onWarning: (line: string) => void;
-  readonly #refused = new Map<Refusal, number>();
+  readonly #refusalCounts = new Map<Refusal, number>();
   /** Our refusals, by host and reason. */
-  readonly #seen: Counts = new Map();
+  readonly #localRefusals: OccurrenceCounts = new Map();
   /** Refusals that peers report. They are kept apart because they are unauthenticated. */
-  readonly #heard: Counts = new Map();
+  readonly #remoteRefusals: OccurrenceCounts = new Map();
 
   /** @param onWarning Called with a one-line warning when a peer seems to be misconfigured. */
-  constructor(seal: Seal | null = null, onWarning: (line: string) => void = () => {}) {
-    this.seal = seal;
+  constructor(cipher: Seal | null = null, onWarning: (line: string) => void = () => {}) {
+    this.seal = cipher;
     this.#onWarning = onWarning;
   }
 
   /** The number of rejected datagrams and connections, by reason. */
   get refused(): Refusals {
-    return Object.fromEntries(this.#refused);
+    return Object.fromEntries(this.#refusalCounts);
   }
 
   /**
@@ -126,31 +129,33 @@ export class Authenticator {
    * exponentially, because the source address may be spoofed.
    */
   refuse(host: string, reason: Refusal): reason is ReportedRefusal {
-    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+    this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
     if (!isReported(reason)) return false;
-    const count = countOccurrence(this.#seen, `${host} ${reason}`);
-    if (count === 1 && !this.#heard.has(`${host} ${reason}`)) this.#warn(host, reason);
+    const count = countOccurrence(this.#localRefusals, `${host} ${reason}`);
+    if (count === 1 && !this.#remoteRefusals.has(`${host} ${reason}`)) this.#warn(host, reason);
     return Number.isInteger(Math.log2(count));
   }
 
   /** Handles a host's notice that it rejects our traffic. */
   refusedBy(host: string, reason: ReportedRefusal): void {
-    const seen = REPORTED[reason].mirrored;
-    const count = countOccurrence(this.#heard, `${host} ${seen}`);
-    if (count === 1 && !this.#seen.has(`${host} ${seen}`)) this.#warn(host, seen);
+    const mirroredReason = REPORTED_REFUSALS[reason].mirrored;
+    const count = countOccurrence(this.#remoteRefusals, `${host} ${mirroredReason}`);
+    if (count === 1 && !this.#localRefusals.has(`${host} ${mirroredReason}`)) {
+      this.#warn(host, mirroredReason);
+    }
   }
 
   #warn(host: string, reason: ReportedRefusal): void {
-    this.#onWarning(`${host} ${REPORTED[reason].local}`);
+    this.#onWarning(`${host} ${REPORTED_REFUSALS[reason].local}`);
   }
 }
 
 /** Counts an occurrence and returns the new count, or 0 if the table is full. */
-function countOccurrence(counts: Counts, key: string): number {
+function countOccurrence(counts: OccurrenceCounts, key: string): number {
   const now = performance.now();
   const { count, at } = counts.get(key) ?? { count: 0, at: now };
   if (count === 0 && counts.size >= MAX_TRACKED_HOSTS) return 0;
-  const next = now < at + QUIET_MS ? count + 1 : 1;
-  counts.set(key, { count: next, at: now });
-  return next;
+  const newCount = now < at + REWARN_AFTER_MS ? count + 1 : 1;
+  counts.set(key, { count: newCount, at: now });
+  return newCount;
 }

@@ -23,14 +23,14 @@ const HEADER_BYTES = 48;
 /** The MTU of Ethernet, and that with jumbo frames, which many clouds use. */
 const COMMON_MTUS = [1500, 9000] as const;
 
-const probed = new Map<boolean, Promise<number>>();
+const probeResults = new Map<boolean, Promise<number>>();
 
 /** Returns the largest datagram size worth using over loopback. The first call probes it. */
 export function loopbackDatagramBytes(isSealed: boolean): Promise<number> {
   const sizes = isSealed
     ? [SEALED_DATAGRAM_BYTES, ...LOOPBACK_DATAGRAM_BYTES]
     : LOOPBACK_DATAGRAM_BYTES;
-  return probed.getOrInsertComputed(isSealed, () => probeLoopback(sizes));
+  return probeResults.getOrInsertComputed(isSealed, () => probeLoopback(sizes));
 }
 
 /**
@@ -40,17 +40,20 @@ export function loopbackDatagramBytes(isSealed: boolean): Promise<number> {
  */
 export function largerDatagramBytes(host: string): readonly number[] {
   const mtu = findMtu(host);
-  return [...new Set([...COMMON_MTUS.filter((common) => common < mtu), mtu])]
+  return [...new Set([...COMMON_MTUS.filter((commonMtu) => commonMtu < mtu), mtu])]
     .map((bytes) => bytes - HEADER_BYTES)
     .filter((bytes) => bytes > PATH_DATAGRAM_BYTES);
 }
 
-/** If the address belongs to a NAT rather than to this machine, any interface may be used. */
+/**
+ * Returns the MTU of the interface with this address. If no interface has it, as behind NAT,
+ * returns the smallest MTU of all.
+ */
 function findMtu(host: string): number {
   try {
     const interfaces = Deno.networkInterfaces().filter(({ address }) => !isLoopback(address));
-    const own = interfaces.filter(({ address }) => address === host);
-    const mtus = (own.length > 0 ? own : interfaces)
+    const matchingInterfaces = interfaces.filter(({ address }) => address === host);
+    const mtus = (matchingInterfaces.length > 0 ? matchingInterfaces : interfaces)
       .map(({ name }) => Number(Deno.readTextFileSync(`/sys/class/net/${name}/mtu`)));
     return mtus.length > 0 ? Math.min(...mtus) : COMMON_MTUS[0];
   } catch {

@@ -31,11 +31,11 @@ const MAX_RECEIVED_BYTES = 65_536;
 const MAX_DATAGRAMS_PER_TURN = 128;
 
 /**
- * The most additional sockets to open. If descriptors run out, `SPARE_FILES` of them are closed
- * again.
+ * The most additional sockets to open. If file descriptors run out, `RESERVED_DESCRIPTORS` of the
+ * sockets are closed again.
  */
-const SIDE_PORTS = 7;
-const SPARE_FILES = 4;
+const MAX_EXTRA_SOCKETS = 7;
+const RESERVED_DESCRIPTORS = 4;
 
 /** With this many pending sends, the sender should back off. */
 const CONGESTED_PENDING_SENDS = 256;
@@ -71,13 +71,13 @@ export class DatagramSocket {
   readonly #handler: DatagramHandler;
   readonly #authenticator: Authenticator;
   /** Null in an open group. */
-  readonly #seal: DatagramSeal<Deno.NetAddr> | null;
+  readonly #cipher: DatagramSeal<Deno.NetAddr> | null;
   readonly #counts: DatagramCounts = { datagrams: 0, bytes: 0, unsent: 0 };
-  readonly #closed: Promise<void>[];
-  #sideSockets: readonly Deno.DatagramConn[] = [];
+  readonly #receiveLoops: Promise<void>[];
+  #extraSockets: readonly Deno.DatagramConn[] = [];
   #isClosed = false;
   #pendingSends = 0;
-  #turnScheduled = false;
+  #isTurnScheduled = false;
   #datagramsInTurn = 0;
 
   /** The bound address, with the actual port. */
@@ -110,11 +110,11 @@ export class DatagramSocket {
     this.#socket = socket;
     this.#handler = handler;
     this.#authenticator = authenticator;
-    this.#seal = authenticator.seal?.datagrams((datagram, to) => this.#transmit(datagram, to)) ??
+    this.#cipher = authenticator.seal?.datagrams((datagram, to) => this.#transmit(datagram, to)) ??
       null;
     const { hostname, port } = socket.addr as Deno.NetAddr;
     this.address = { host: hostname, port };
-    this.#closed = [this.#receiveAll(socket)];
+    this.#receiveLoops = [this.#receiveAll(socket)];
   }
 
   get counts(): Readonly<DatagramCounts> {
@@ -123,12 +123,12 @@ export class DatagramSocket {
 
   /** Returns the payload capacity of a datagram of this size, after the overhead of encryption. */
   payloadCapacity(datagramBytes: number): number {
-    return this.#seal === null ? datagramBytes : datagramBytes - SEALED_OVERHEAD_BYTES;
+    return this.#cipher === null ? datagramBytes : datagramBytes - SEALED_OVERHEAD_BYTES;
   }
 
   /** The ports of the additional sockets. */
   get sidePorts(): readonly number[] {
-    return this.#sideSockets.map(({ addr }) => (addr as Deno.NetAddr).port);
+    return this.#extraSockets.map(({ addr }) => (addr as Deno.NetAddr).port);
   }
 
   /**
@@ -136,9 +136,9 @@ export class DatagramSocket {
    * Returns their numbers, which may be fewer if the system runs out.
    */
   openSidePorts(): readonly number[] {
-    if (this.#sideSockets.length === 0 && !this.#isClosed) {
-      this.#sideSockets = this.#openSideSockets();
-      for (const socket of this.#sideSockets) this.#closed.push(this.#receiveAll(socket));
+    if (this.#extraSockets.length === 0 && !this.#isClosed) {
+      this.#extraSockets = this.#openExtraSockets();
+      for (const socket of this.#extraSockets) this.#receiveLoops.push(this.#receiveAll(socket));
     }
     return this.sidePorts;
   }
@@ -156,14 +156,17 @@ export class DatagramSocket {
    * only once.
    */
   send(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): void {
-    const datagram = this.#sealed(bytes, to, isBroadcast);
+    const datagram = this.#encrypt(bytes, to, isBroadcast);
     if (datagram !== null) this.#transmit(datagram, to);
   }
 
-  /** Returns null if the datagram is held back to be sent later. */
-  #sealed(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): Uint8Array | null {
-    if (this.#seal === null) return bytes;
-    return this.#seal.seal(bytes, to, performance.now(), isBroadcast);
+  /**
+   * Encrypts a datagram in a closed group. Returns null if it is queued until a handshake
+   * completes.
+   */
+  #encrypt(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): Uint8Array | null {
+    if (this.#cipher === null) return bytes;
+    return this.#cipher.seal(bytes, to, performance.now(), isBroadcast);
   }
 
   #transmit(bytes: Uint8Array, to: Deno.NetAddr): void {
@@ -174,65 +177,65 @@ export class DatagramSocket {
     this.#pendingSends++;
     this.#counts.datagrams++;
     this.#counts.bytes += bytes.length;
-    this.#socket.send(bytes, to).then(this.#onSent, this.#onUnsent);
+    this.#socket.send(bytes, to).then(this.#onSent, this.#onSendFailed);
   }
 
   /** Sends a datagram from every port, so that stateful firewalls admit replies to each. */
   sendFromAll(bytes: Uint8Array, to: Deno.NetAddr): void {
     this.send(bytes, to);
     if (this.#isClosed) return;
-    for (const socket of this.#sideSockets) {
-      const datagram = this.#sealed(bytes, to);
+    for (const socket of this.#extraSockets) {
+      const datagram = this.#encrypt(bytes, to);
       if (datagram !== null) socket.send(datagram, to).catch(() => {});
     }
   }
 
   /** Calls the handler's `endTurn` after all other events of this turn. */
   scheduleTurn(): void {
-    if (this.#turnScheduled) return;
-    this.#turnScheduled = true;
+    if (this.#isTurnScheduled) return;
+    this.#isTurnScheduled = true;
     setImmediate(this.#onTurn);
   }
 
   async close(): Promise<void> {
     if (!this.#isClosed) {
       this.#isClosed = true;
-      for (const socket of [this.#socket, ...this.#sideSockets]) socket.close();
+      for (const socket of [this.#socket, ...this.#extraSockets]) socket.close();
     }
-    await Promise.all(this.#closed);
+    await Promise.all(this.#receiveLoops);
   }
 
   readonly #onSent = (): void => {
     this.#pendingSends--;
   };
 
-  readonly #onUnsent = (): void => {
+  readonly #onSendFailed = (): void => {
     this.#pendingSends--;
     this.#counts.unsent++;
   };
 
   readonly #onTurn = (): void => {
-    this.#turnScheduled = false;
+    this.#isTurnScheduled = false;
     this.#datagramsInTurn = 0;
     if (!this.#isClosed) this.#handler.endTurn();
   };
 
-  #openSideSockets(): Deno.DatagramConn[] {
+  #openExtraSockets(): Deno.DatagramConn[] {
     const sockets: Deno.DatagramConn[] = [];
     const address = { transport: "udp", hostname: this.address.host, port: 0 } as const;
     try {
-      while (sockets.length < SIDE_PORTS) sockets.push(Deno.listenDatagram(address));
+      while (sockets.length < MAX_EXTRA_SOCKETS) sockets.push(Deno.listenDatagram(address));
     } catch {
-      for (const socket of sockets.splice(-SPARE_FILES)) socket.close();
+      for (const socket of sockets.splice(-RESERVED_DESCRIPTORS)) socket.close();
     }
     return sockets;
   }
 
   #handleDatagram(bytes: Uint8Array, from: Deno.NetAddr): void {
-    const note = decodeRefusalNotice(bytes);
-    if (note !== null) return this.#authenticator.refusedBy(unmapHost(from.hostname), note);
-    const plaintext = this.#seal !== null
-      ? this.#seal.receive(bytes, from, performance.now())
+    const refusal = decodeRefusalNotice(bytes);
+    if (refusal !== null) return this.#authenticator.refusedBy(unmapHost(from.hostname), refusal);
+    const plaintext = this.#cipher !== null
+      ? this.#cipher.receive(bytes, from, performance.now())
       : bytes[0] === SEALED_MARKER && bytes.length >= SEALED_OVERHEAD_BYTES
       ? "sealed"
       : bytes;
@@ -250,18 +253,18 @@ export class DatagramSocket {
 
   async #receiveAll(socket: Deno.DatagramConn): Promise<void> {
     let block = new Uint8Array(BLOCK_BYTES);
-    let used = 0;
+    let usedBytes = 0;
     while (!this.#isClosed) {
-      if (BLOCK_BYTES - used < MAX_RECEIVED_BYTES) {
+      if (BLOCK_BYTES - usedBytes < MAX_RECEIVED_BYTES) {
         block = new Uint8Array(BLOCK_BYTES);
-        used = 0;
+        usedBytes = 0;
       }
       try {
         // While datagrams are waiting, this loop stays in the same turn of the event loop.
-        const target = block.subarray(used, used + MAX_RECEIVED_BYTES);
+        const target = block.subarray(usedBytes, usedBytes + MAX_RECEIVED_BYTES);
         const [bytes, from] = await socket.receive(target);
         if (this.#isClosed) return;
-        used += bytes.length;
+        usedBytes += bytes.length;
         this.#handleDatagram(bytes, from as Deno.NetAddr);
       } catch (error) {
         if (this.#isClosed) return;

@@ -31,18 +31,20 @@ const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns an error that names the server found instead of `what`, such as "manager". Returns the
- * original error if the server can't be identified, or is the expected one after all.
+ * Returns an error that names the server found instead of `expectedKind`, such as "manager".
+ * Returns the original error if the server can't be identified, or is the expected one after all.
  */
 export async function explainWrongServer(
-  what: string,
+  expectedKind: string,
   address: Address,
   error: Error,
   authenticator?: Authenticator,
 ): Promise<Error> {
-  const found = await identifyServer(address, authenticator);
-  if (found === null || found.includes(what)) return error;
-  return new Error(`No ${what} at ${formatAddress(address)}, but ${found}`, { cause: error });
+  const actualServer = await identifyServer(address, authenticator);
+  if (actualServer === null || actualServer.includes(expectedKind)) return error;
+  return new Error(`No ${expectedKind} at ${formatAddress(address)}, but ${actualServer}`, {
+    cause: error,
+  });
 }
 
 /**
@@ -62,8 +64,8 @@ export async function identifyServer(
     timer = setTimeout(() => connection.close(), PROBE_TIMEOUT_MS);
     await connection.write(encodeFrame({ type: "who" }));
     const answer = new Uint8Array(1024);
-    const count = await connection.read(answer);
-    return count === null ? null : describeAnswer(answer.subarray(0, count));
+    const bytesRead = await connection.read(answer);
+    return bytesRead === null ? null : describeAnswer(answer.subarray(0, bytesRead));
   } catch {
     return null;
   } finally {
@@ -89,10 +91,10 @@ function describeMpcommServer(bytes: Uint8Array): string | null {
     const body = reader.read();
     const reason = body && (decodeValue(body) as { readonly reason?: unknown }).reason;
     if (typeof reason !== "string" || reason === remoteReason("open")) return null;
-    const known = Object.entries(SERVER_SIGNATURES).find(([signature]) =>
+    const match = Object.entries(SERVER_SIGNATURES).find(([signature]) =>
       reason.includes(signature)
     );
-    return known?.[1] ?? "another program of mpcomm";
+    return match?.[1] ?? "another program of mpcomm";
   } catch {
     return null;
   }

@@ -1,8 +1,7 @@
 /** Serves Prometheus metrics and a readiness probe over HTTP. */
 
 import type * as Client from "prom-client";
-// The imports avoid the package's main module, which also loads HTTP clients, clusters and
-// quantiles.
+// Avoid the package's main module, which also loads HTTP clients, clusters and quantiles.
 import Counter from "prom-client/lib/counter.js";
 import Gauge from "prom-client/lib/gauge.js";
 import Registry from "prom-client/lib/registry.js";
@@ -10,7 +9,7 @@ import type { Address } from "../base/address.ts";
 import type { Metric, Metrics } from "../os/metrics.ts";
 import { bind } from "./bind.ts";
 
-const PATH = "/metrics";
+const METRICS_PATH = "/metrics";
 const READY_PATH = "/ready";
 
 export interface Readiness {
@@ -22,9 +21,9 @@ export interface Readiness {
 export class MetricsServer implements AsyncDisposable {
   readonly #registry: Client.Registry = new Registry();
   /** Callbacks that refresh the metrics before a scrape. */
-  readonly #updates: (() => void)[] = [];
+  readonly #refreshers: (() => void)[] = [];
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
-  readonly #closing = new AbortController();
+  readonly #closeController = new AbortController();
   /** The bound address, with the actual port. */
   readonly address: Address;
   /** The state that `/ready` reports. */
@@ -43,7 +42,7 @@ export class MetricsServer implements AsyncDisposable {
     this.#server = Deno.serve({
       hostname,
       port,
-      signal: this.#closing.signal,
+      signal: this.#closeController.signal,
       onListen() {
         // The caller announces the address.
       },
@@ -54,8 +53,10 @@ export class MetricsServer implements AsyncDisposable {
 
   /** Registers metrics. `getState` is called on each scrape. */
   add<State>(metrics: Metrics<State>, getState: () => State): void {
-    const setters = Object.entries(metrics).map(([name, metric]) => this.#setter(name, metric));
-    this.#updates.push(() => {
+    const setters = Object.entries(metrics).map(([name, metric]) =>
+      this.#createSetter(name, metric)
+    );
+    this.#refreshers.push(() => {
       const state = getState();
       for (const set of setters) set(state);
     });
@@ -63,14 +64,19 @@ export class MetricsServer implements AsyncDisposable {
 
   /** Stops without waiting for open requests. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#closing.abort();
+    this.#closeController.abort();
     await this.#server.finished;
   }
 
-  #setter<State>(name: string, { type, help, label, read }: Metric<State>): (state: State) => void {
-    const Kind: typeof Client.Counter | typeof Client.Gauge = type === "counter" ? Counter : Gauge;
+  #createSetter<State>(
+    name: string,
+    { type, help, label, read }: Metric<State>,
+  ): (state: State) => void {
+    const MetricClass: typeof Client.Counter | typeof Client.Gauge = type === "counter"
+      ? Counter
+      : Gauge;
     const labelNames = label === null ? [] : [label];
-    const metric = new Kind({ name, help, labelNames, registers: [this.#registry] });
+    const metric = new MetricClass({ name, help, labelNames, registers: [this.#registry] });
     return (state) => {
       const values = read(state);
       metric.reset();
@@ -85,13 +91,17 @@ export class MetricsServer implements AsyncDisposable {
       return textResponse(405, "This page is read-only", { allow: "GET, HEAD" });
     }
     const { pathname } = new URL(url);
-    if (pathname === "/") return textResponse(302, `See ${PATH}`, { location: PATH });
+    if (pathname === "/") {
+      return textResponse(302, `See ${METRICS_PATH}`, { location: METRICS_PATH });
+    }
     if (pathname === READY_PATH) {
       const { isReady, status } = this.readiness;
       return textResponse(isReady ? 200 : 503, status || (isReady ? "Ready" : "Not ready"));
     }
-    if (pathname !== PATH) return textResponse(404, `There are only ${PATH} and ${READY_PATH}`);
-    for (const update of this.#updates) update();
+    if (pathname !== METRICS_PATH) {
+      return textResponse(404, `There are only ${METRICS_PATH} and ${READY_PATH}`);
+    }
+    for (const refresh of this.#refreshers) refresh();
     const text = await this.#registry.metrics();
     return new Response(text, { headers: { "content-type": this.#registry.contentType } });
   }
@@ -102,6 +112,6 @@ function textResponse(
   text: string,
   headers: Record<string, string> = {},
 ): Response {
-  const type = { "content-type": "text/plain; charset=utf-8" };
-  return new Response(`${text}\n`, { status, headers: { ...type, ...headers } });
+  const contentType = { "content-type": "text/plain; charset=utf-8" };
+  return new Response(`${text}\n`, { status, headers: { ...contentType, ...headers } });
 }

@@ -31,15 +31,17 @@ export function externalHosts(
     const hosts = externalHosts(4, interfaces);
     return hosts.length > 0 ? hosts : externalHosts(6, interfaces);
   }
-  const usable = interfaces.filter((info) =>
+  const usableInterfaces = interfaces.filter((info) =>
     info.family === `IPv${family}` && !isLoopback(info.address) && !LINK_LOCAL.test(info.address)
   );
-  const external = usable.filter(({ name }) => !VIRTUAL_INTERFACE.test(name));
-  const firsts = new Map<string, string>();
-  for (const { name, address } of external.length > 0 ? external : usable) {
-    if (!firsts.has(name)) firsts.set(name, address);
+  const physicalInterfaces = usableInterfaces.filter(({ name }) => !VIRTUAL_INTERFACE.test(name));
+  const firstAddressByName = new Map<string, string>();
+  for (
+    const { name, address } of physicalInterfaces.length > 0 ? physicalInterfaces : usableInterfaces
+  ) {
+    if (!firstAddressByName.has(name)) firstAddressByName.set(name, address);
   }
-  return [...firsts.values()];
+  return [...firstAddressByName.values()];
 }
 
 /** Whether the host is an address of this machine. */

@@ -23,29 +23,29 @@ export const RELAY_MARK = "mpcomm relays from here on";
 
 const HEADER_BYTES = 5;
 /** Longer payloads are split. */
-const PAYLOAD_BYTES_MAX = 65_536;
+const MAX_PAYLOAD_BYTES = 65_536;
 /** The most that shells may print before the marker. */
-const PREAMBLE_BYTES_MAX = 1_048_576;
+const MAX_PREAMBLE_BYTES = 1_048_576;
 
 /** Encodes bytes as one or more consecutive frames. */
 export function encodeFrames(kind: FrameKind, bytes: Uint8Array): Uint8Array {
-  const count = Math.max(Math.ceil(bytes.length / PAYLOAD_BYTES_MAX), 1);
-  const encoded = new Uint8Array(bytes.length + count * HEADER_BYTES);
+  const frameCount = Math.max(Math.ceil(bytes.length / MAX_PAYLOAD_BYTES), 1);
+  const encoded = new Uint8Array(bytes.length + frameCount * HEADER_BYTES);
   const view = new DataView(encoded.buffer);
-  let to = 0;
-  for (let i = 0; i < count; i++) {
-    const part = bytes.subarray(i * PAYLOAD_BYTES_MAX, (i + 1) * PAYLOAD_BYTES_MAX);
-    view.setUint8(to, FRAME_KINDS.indexOf(kind) + 1);
-    view.setUint32(to + 1, part.length);
-    encoded.set(part, to + HEADER_BYTES);
-    to += HEADER_BYTES + part.length;
+  let offset = 0;
+  for (let i = 0; i < frameCount; i++) {
+    const payload = bytes.subarray(i * MAX_PAYLOAD_BYTES, (i + 1) * MAX_PAYLOAD_BYTES);
+    view.setUint8(offset, FRAME_KINDS.indexOf(kind) + 1);
+    view.setUint32(offset + 1, payload.length);
+    encoded.set(payload, offset + HEADER_BYTES);
+    offset += HEADER_BYTES + payload.length;
   }
   return encoded;
 }
 
 /** Decodes frames from a stream, however it is fragmented. */
 export class FrameDecoder {
-  #rest: Uint8Array = new Uint8Array();
+  #partialFrame: Uint8Array = new Uint8Array();
 
   /**
    * Consumes a chunk and yields the completed frames.
@@ -53,28 +53,28 @@ export class FrameDecoder {
    * @throws {TypeError} if the data is malformed.
    */
   *push(bytes: Uint8Array): Generator<Frame> {
-    let rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
+    let rest = this.#partialFrame.length === 0 ? bytes : Buffer.concat([this.#partialFrame, bytes]);
     while (rest.length >= HEADER_BYTES) {
       const view = new DataView(rest.buffer, rest.byteOffset);
       const kind = FRAME_KINDS[view.getUint8(0) - 1];
       const end = HEADER_BYTES + view.getUint32(1);
-      if (kind === undefined || end > HEADER_BYTES + PAYLOAD_BYTES_MAX) {
+      if (kind === undefined || end > HEADER_BYTES + MAX_PAYLOAD_BYTES) {
         throw new TypeError("Received something that isn't a frame");
       }
       if (rest.length < end) break;
       yield { kind, bytes: rest.subarray(HEADER_BYTES, end) };
       rest = rest.subarray(end);
     }
-    this.#rest = rest.slice();
+    this.#partialFrame = rest.slice();
   }
 
   /** Whether the stream is at a frame boundary. */
   get isAtBoundary(): boolean {
-    return this.#rest.length === 0;
+    return this.#partialFrame.length === 0;
   }
 }
 
-const MARK = `${RELAY_MARK}\n`;
+const MARKER_LINE = `${RELAY_MARK}\n`;
 
 /**
  * Yields everything after the marker.
@@ -89,10 +89,12 @@ export async function* skipPreamble(stream: AsyncIterable<Uint8Array>): AsyncGen
       continue;
     }
     preamble = Buffer.concat([preamble, bytes]);
-    const at = preamble.indexOf(MARK);
-    if (at < 0 && preamble.length > PREAMBLE_BYTES_MAX) throw new TypeError("No frame arrived");
-    if (at < 0) continue;
-    yield preamble.subarray(at + MARK.length);
+    const markerIndex = preamble.indexOf(MARKER_LINE);
+    if (markerIndex < 0 && preamble.length > MAX_PREAMBLE_BYTES) {
+      throw new TypeError("No frame arrived");
+    }
+    if (markerIndex < 0) continue;
+    yield preamble.subarray(markerIndex + MARKER_LINE.length);
     preamble = null;
   }
 }

@@ -20,10 +20,9 @@ export interface ResolveOptions {
 export const MAX_CONCURRENT_LOOKUPS = 8;
 
 /** How long to wait for a lookup if cached addresses are available as a fallback. */
-const KNOWN_NAME_TIMEOUT_MS = 1000;
+const CACHED_NAME_TIMEOUT_MS = 1000;
 
-/** The size of the cache. */
-const MAX_KNOWN_NAMES = 2000;
+const MAX_CACHED_NAMES = 2000;
 
 interface Lookup {
   readonly done: PromiseWithResolvers<void>;
@@ -38,10 +37,10 @@ interface Lookup {
  */
 export class Resolver {
   readonly #lookUp: (name: string) => Promise<readonly string[]>;
-  readonly #running = new Map<string, Lookup>();
-  readonly #queued = new Map<string, Lookup>();
+  readonly #runningLookups = new Map<string, Lookup>();
+  readonly #queuedLookups = new Map<string, Lookup>();
   /** The cache, with the least recently resolved name first. */
-  readonly #known = new Map<string, readonly string[]>();
+  readonly #cache = new Map<string, readonly string[]>();
 
   constructor(lookUp: (name: string) => Promise<readonly string[]>) {
     this.#lookUp = lookUp;
@@ -55,15 +54,15 @@ export class Resolver {
    */
   async resolve(host: string, options: ResolveOptions = {}): Promise<readonly string[]> {
     const { family = 0, timeoutMs = 5000 } = options;
-    const literal = isIP(host);
-    if (literal !== 0) {
-      if (family === 0 || family === literal) return [host];
+    const literalFamily = isIP(host);
+    if (literalFamily !== 0) {
+      if (family === 0 || family === literalFamily) return [host];
       throw new Error(`${host} is not an IPv${family} address`);
     }
 
-    const waitMs = this.#known.has(host) ? Math.min(timeoutMs, KNOWN_NAME_TIMEOUT_MS) : timeoutMs;
+    const waitMs = this.#cache.has(host) ? Math.min(timeoutMs, CACHED_NAME_TIMEOUT_MS) : timeoutMs;
     const isAnswered = await this.#refresh(host, waitMs);
-    const addresses = this.#known.get(host);
+    const addresses = this.#cache.get(host);
     if (addresses === undefined) {
       throw new Error(
         isAnswered
@@ -71,17 +70,19 @@ export class Resolver {
           : `No name server knows ${host} (${timeoutMs} ms passed)`,
       );
     }
-    const wanted = addresses.filter((address) => family === 0 || isIP(address) === family);
-    if (wanted.length === 0) throw new Error(`Host ${host} has no IPv${family} address`);
-    return wanted;
+    const matchingAddresses = addresses.filter((address) =>
+      family === 0 || isIP(address) === family
+    );
+    if (matchingAddresses.length === 0) throw new Error(`Host ${host} has no IPv${family} address`);
+    return matchingAddresses;
   }
 
   /** Resolves to whether the lookup finished in time. */
   async #refresh(name: string, timeoutMs: number): Promise<boolean> {
-    let lookup = this.#running.get(name) ?? this.#queued.get(name);
+    let lookup = this.#runningLookups.get(name) ?? this.#queuedLookups.get(name);
     if (lookup === undefined) {
       lookup = { done: Promise.withResolvers(), waiting: 0 };
-      this.#queued.set(name, lookup);
+      this.#queuedLookups.set(name, lookup);
       this.#startQueued();
     }
     const timeout = Promise.withResolvers<boolean>();
@@ -89,15 +90,17 @@ export class Resolver {
     lookup.waiting++;
     const isAnswered = await Promise.race([lookup.done.promise.then(() => true), timeout.promise]);
     clearTimeout(timer);
-    if (--lookup.waiting === 0 && this.#queued.get(name) === lookup) this.#queued.delete(name);
+    if (--lookup.waiting === 0 && this.#queuedLookups.get(name) === lookup) {
+      this.#queuedLookups.delete(name);
+    }
     return isAnswered;
   }
 
   #startQueued(): void {
-    for (const [name, lookup] of this.#queued) {
-      if (this.#running.size >= MAX_CONCURRENT_LOOKUPS) return;
-      this.#queued.delete(name);
-      this.#running.set(name, lookup);
+    for (const [name, lookup] of this.#queuedLookups) {
+      if (this.#runningLookups.size >= MAX_CONCURRENT_LOOKUPS) return;
+      this.#queuedLookups.delete(name);
+      this.#runningLookups.set(name, lookup);
       void this.#run(name, lookup);
     }
   }
@@ -106,11 +109,11 @@ export class Resolver {
     // An unknown name can't be distinguished reliably from an unreachable name server.
     const addresses = await this.#lookUp(name).catch(() => []);
     if (addresses.length > 0) {
-      this.#known.delete(name);
-      this.#known.set(name, [...new Set(addresses)].sort((one, other) => isIP(one) - isIP(other)));
-      if (this.#known.size > MAX_KNOWN_NAMES) this.#known.delete(this.#known.keys().next().value!);
+      this.#cache.delete(name);
+      this.#cache.set(name, [...new Set(addresses)].sort((a, b) => isIP(a) - isIP(b)));
+      if (this.#cache.size > MAX_CACHED_NAMES) this.#cache.delete(this.#cache.keys().next().value!);
     }
-    this.#running.delete(name);
+    this.#runningLookups.delete(name);
     lookup.done.resolve();
     this.#startQueued();
   }
@@ -151,7 +154,10 @@ export function isIPv6(text: string): boolean {
   return /^[\da-f:.]+$/i.test(address) && URL.canParse(`http://[${address}]`);
 }
 
-/** A URL accepts other forms, such as 127.1, but normalizes them to this one. */
+/**
+ * Whether this is a dotted-quad IPv4 address. URLs accept other forms, such as 127.1, but normalize
+ * them, so those don't compare equal.
+ */
 function isIPv4(text: string): boolean {
   return /^\d[\d.]*\d$/.test(text) && URL.parse(`http://${text}`)?.hostname === text;
 }

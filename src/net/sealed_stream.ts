@@ -67,14 +67,14 @@ async function connect(
   if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
   const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));
   if (keys === null) throw new RejectedError(remoteReason("foreign")!);
-  const sealed = new SealedStream(stream, keys, {
+  const encryptedStream = new SealedStream(stream, keys, {
     initialBytes: answer.subarray(GREETING_BYTES),
     onTampered,
   });
   // The server waits for a first record, because an attacker could have replayed our handshake
   // message.
-  await sealed.write(EMPTY);
-  return sealed;
+  await encryptedStream.write(EMPTY);
+  return encryptedStream;
 }
 
 async function accept(
@@ -92,11 +92,11 @@ async function accept(
   if (answer === null) return "foreign";
   await writeAll(stream, concat(PROLOGUE, answer.message));
   const initialBytes = greeting.subarray(GREETING_BYTES);
-  const sealed = new SealedStream(stream, answer.keys, {
+  const encryptedStream = new SealedStream(stream, answer.keys, {
     initialBytes,
     onTampered,
   });
-  return await sealed.awaitFirstRecord() ? sealed : "repeated";
+  return await encryptedStream.awaitFirstRecord() ? encryptedStream : "repeated";
 }
 
 /**
@@ -108,9 +108,9 @@ async function readGreeting(stream: ByteStream): Promise<Uint8Array | null> {
   const bytes = new Uint8Array(4096);
   let length = 0;
   do {
-    const count = await stream.read(bytes.subarray(length));
-    if (count === null) return length === 0 ? null : bytes.subarray(0, length);
-    length += count;
+    const bytesRead = await stream.read(bytes.subarray(length));
+    if (bytesRead === null) return length === 0 ? null : bytes.subarray(0, length);
+    length += bytesRead;
   } while (length < GREETING_BYTES && startsWithPrologue(bytes.subarray(0, length)));
   return bytes.subarray(0, length);
 }
@@ -142,13 +142,13 @@ class SealedStream implements ByteStream {
   readonly localAddr: Deno.NetAddr;
   readonly remoteAddr: Deno.NetAddr;
   readonly #stream: ByteStream;
-  readonly #seal: RecordSeal;
+  readonly #cipher: RecordSeal;
   /** The received ciphertext is `#buffer[#start .. #end)`. */
   #buffer = new Uint8Array(4096);
   #start = 0;
   #end = 0;
   /** Decrypted bytes that haven't been read yet. */
-  #text = EMPTY;
+  #plaintext = EMPTY;
   readonly #onTampered: () => void;
 
   constructor(
@@ -160,30 +160,30 @@ class SealedStream implements ByteStream {
     this.#buffer.set(initialBytes);
     this.#end = initialBytes.length;
     this.#stream = stream;
-    this.#seal = new RecordSeal(keys);
+    this.#cipher = new RecordSeal(keys);
     this.localAddr = stream.localAddr;
     this.remoteAddr = stream.remoteAddr;
   }
 
   /** Writes as much as fits into one record, and returns that length. */
   async write(bytes: Uint8Array): Promise<number> {
-    const text = bytes.subarray(0, MAX_RECORD_TEXT_BYTES);
-    await writeAll(this.#stream, this.#seal.seal(text));
-    return text.length;
+    const plaintext = bytes.subarray(0, MAX_RECORD_TEXT_BYTES);
+    await writeAll(this.#stream, this.#cipher.seal(plaintext));
+    return plaintext.length;
   }
 
   /** @throws {Error} if a record fails authentication. */
   async read(target: Uint8Array): Promise<number | null> {
-    while (this.#text.length === 0) {
-      if (!this.#openNext() && !await this.#readMore()) return null;
+    while (this.#plaintext.length === 0) {
+      if (!this.#decryptNextRecord() && !await this.#readMore()) return null;
     }
     let length = 0;
     do {
-      const part = this.#text.subarray(0, target.length - length);
-      target.set(part, length);
-      length += part.length;
-      this.#text = this.#text.subarray(part.length);
-    } while (this.#text.length === 0 && length < target.length && this.#openNext());
+      const chunk = this.#plaintext.subarray(0, target.length - length);
+      target.set(chunk, length);
+      length += chunk.length;
+      this.#plaintext = this.#plaintext.subarray(chunk.length);
+    } while (this.#plaintext.length === 0 && length < target.length && this.#decryptNextRecord());
     return length;
   }
 
@@ -208,52 +208,52 @@ class SealedStream implements ByteStream {
    * Returns whether it arrives.
    */
   async awaitFirstRecord(): Promise<boolean> {
-    while (!this.#openNext()) {
+    while (!this.#decryptNextRecord()) {
       if (!await this.#readMore()) return false;
     }
     return true;
   }
 
   /** Decrypts the next record, which may be empty. Returns false if it is incomplete. */
-  #openNext(): boolean {
+  #decryptNextRecord(): boolean {
     const end = this.#start + RECORD_HEADER_BYTES + this.#nextLength();
     if (end > this.#end) return false;
-    const text = this.#seal.open(this.#buffer.subarray(this.#start + RECORD_HEADER_BYTES, end));
+    const text = this.#cipher.open(this.#buffer.subarray(this.#start + RECORD_HEADER_BYTES, end));
     if (text === null) {
       this.#onTampered();
       throw new Error("its data has been tampered with");
     }
     this.#start = end;
-    this.#text = text;
+    this.#plaintext = text;
     return true;
   }
 
   /** Returns false at the end of the stream. */
   async #readMore(): Promise<boolean> {
     this.#makeRoom();
-    const count = await this.#stream.read(this.#buffer.subarray(this.#end));
-    if (count === null && this.#start < this.#end) throw new Error("it was cut off");
-    this.#end += count ?? 0;
-    return count !== null;
+    const bytesRead = await this.#stream.read(this.#buffer.subarray(this.#end));
+    if (bytesRead === null && this.#start < this.#end) throw new Error("it was cut off");
+    this.#end += bytesRead ?? 0;
+    return bytesRead !== null;
   }
 
   /** Returns the next record's length, or the minimum if its header is incomplete. */
   #nextLength(): number {
-    const isKnown = this.#end - this.#start >= RECORD_HEADER_BYTES;
-    return isKnown ? recordLength(this.#buffer, this.#start) : TAG_BYTES;
+    const hasHeader = this.#end - this.#start >= RECORD_HEADER_BYTES;
+    return hasHeader ? recordLength(this.#buffer, this.#start) : TAG_BYTES;
   }
 
   /** Compacts the buffer, and grows it if the next record doesn't fit. */
   #makeRoom(): void {
-    const needed = RECORD_HEADER_BYTES + this.#nextLength();
-    const rest = this.#buffer.subarray(this.#start, this.#end);
-    const buffer = needed > this.#buffer.length
-      ? new Uint8Array(Math.max(needed, 64 * 1024))
+    const neededBytes = RECORD_HEADER_BYTES + this.#nextLength();
+    const pendingBytes = this.#buffer.subarray(this.#start, this.#end);
+    const buffer = neededBytes > this.#buffer.length
+      ? new Uint8Array(Math.max(neededBytes, 64 * 1024))
       : this.#buffer;
-    buffer.set(rest);
+    buffer.set(pendingBytes);
     this.#buffer = buffer;
     this.#start = 0;
-    this.#end = rest.length;
+    this.#end = pendingBytes.length;
   }
 }
 
@@ -264,8 +264,8 @@ async function writeAll(stream: ByteStream, bytes: Uint8Array): Promise<void> {
 }
 
 function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const all = new Uint8Array(first.length + second.length);
-  all.set(first);
-  all.set(second, first.length);
-  return all;
+  const joined = new Uint8Array(first.length + second.length);
+  joined.set(first);
+  joined.set(second, first.length);
+  return joined;
 }

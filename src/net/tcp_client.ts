@@ -8,8 +8,8 @@ import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_co
 import { connectError } from "./tcp_errors.ts";
 
 /**
- * Holds the host by which others know this machine. Connections to that host use loopback, because
- * many machines behind NAT can't reach their own external address.
+ * This variable holds the host by which others know this machine. Connections to that host use
+ * loopback, because many machines behind NAT can't reach their own external address.
  */
 export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
 
@@ -38,21 +38,21 @@ export interface ConnectOptions extends ConnectionOptions {
 }
 
 /**
- * Connects to `address`. `what` names the peer in error messages, such as "manager".
+ * Connects to `address`. `peerKind` names the peer in error messages, such as "manager".
  *
  * @throws {Error} if the connection fails or the host is unknown.
  */
 export async function connectTcp(
-  what: string,
+  peerKind: string,
   address: Address,
   options: ConnectOptions = {},
 ): Promise<TcpConnection> {
-  return new TcpConnection(await openTcp(what, address, options), options);
+  return new TcpConnection(await openTcp(peerKind, address, options), options);
 }
 
 /** Like {@linkcode connectTcp}, for callers that handle raw bytes. */
 export async function openTcp(
-  what: string,
+  peerKind: string,
   address: Address,
   options: Pick<ConnectOptions, "timeoutMs" | "signal" | "isServer" | "authenticator"> = {},
 ): Promise<ByteStream> {
@@ -78,7 +78,7 @@ export async function openTcp(
       ? await handshake(conn, options.authenticator, signal)
       : conn;
   } catch (error) {
-    throw connectError(signal.aborted ? signal.reason : error, what, address, options.isServer);
+    throw connectError(signal.aborted ? signal.reason : error, peerKind, address, options.isServer);
   } finally {
     clearTimeout(timer);
   }
@@ -149,7 +149,7 @@ export async function connectToAny<Connection extends { close(): void }>(
       if (isConnected) return connection.close();
       isConnected = true;
       clearTimeout(timer);
-      for (const other of attempts) if (other !== attempt) other.abort();
+      for (const otherAttempt of attempts) if (otherAttempt !== attempt) otherAttempt.abort();
       result.resolve(connection);
     }, (error) => {
       if (isConnected) return;

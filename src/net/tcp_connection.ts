@@ -75,7 +75,7 @@ interface Batch {
 /**
  * A connection starts with a small read buffer, and switches to the large one once a read fills it.
  */
-const FIRST_READ_BUFFER_BYTES = 4 * 1024;
+const INITIAL_READ_BUFFER_BYTES = 4 * 1024;
 const READ_BUFFER_BYTES = 64 * 1024;
 /** From this average size on, concatenating frames costs more than writing each separately. */
 const LARGE_FRAME_BYTES = 32 * 1024;
@@ -98,16 +98,16 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   #messageDeadlineMs: number;
   readonly #maxQueuedBytes: number;
   readonly #reader: FrameReader;
-  #readBuffer = new Uint8Array(FIRST_READ_BUFFER_BYTES);
-  #receiving = false;
-  #queue: Batch = newBatch();
+  #readBuffer = new Uint8Array(INITIAL_READ_BUFFER_BYTES);
+  #isReceiving = false;
+  #nextBatch: Batch = newBatch();
   /** Bytes that were sent but not yet fully written. */
   #queuedBytes = 0;
-  #writing: Promise<void> | undefined;
+  #writeLoop: Promise<void> | undefined;
   #closeReason: string | null = null;
   #hasReceived = false;
-  #malformed = false;
-  #closed = false;
+  #isMalformed = false;
+  #isClosed = false;
 
   /** Takes ownership of an open connection. */
   constructor(conn: ByteStream, options: ConnectionOptions = {}) {
@@ -149,7 +149,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
 
   /** Whether the peer sent an invalid message. */
   get malformed(): boolean {
-    return this.#malformed;
+    return this.#isMalformed;
   }
 
   /**
@@ -162,22 +162,22 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * @throws {RangeError} if it exceeds the frame limit.
    */
   send(message: unknown): Promise<boolean> {
-    if (this.#closed) return Promise.resolve(false);
+    if (this.#isClosed) return Promise.resolve(false);
     return this.sendFrame(encodeFrame(message, this.#maxFrameBytes));
   }
 
   /** Sends an already encoded message, like {@linkcode send}. The bytes must not change. */
   sendFrame(frame: Uint8Array): Promise<boolean> {
-    if (this.#closed) return Promise.resolve(false);
+    if (this.#isClosed) return Promise.resolve(false);
     if (this.#queuedBytes > 0 && this.#queuedBytes + frame.length > this.#maxQueuedBytes) {
       this.#closeWith(`it left more than ${this.#maxQueuedBytes} bytes unread`);
       return Promise.resolve(false);
     }
-    this.#queue.frames.push(frame);
-    this.#queue.bytes += frame.length;
+    this.#nextBatch.frames.push(frame);
+    this.#nextBatch.bytes += frame.length;
     this.#queuedBytes += frame.length;
-    const { written } = this.#queue;
-    this.#writing ??= this.#write();
+    const { written } = this.#nextBatch;
+    this.#writeLoop ??= this.#writeBatches();
     return written.promise;
   }
 
@@ -188,13 +188,13 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * @throws {Error} if a receive is already pending: a connection has one reader.
    */
   async receive(): Promise<unknown> {
-    const body = await this.#next(false);
+    const body = await this.#receiveNext(false);
     return body === undefined ? undefined : this.decode(body);
   }
 
   /** Like {@linkcode receive}, but undecoded. */
   receiveBody(): Promise<Uint8Array | undefined> {
-    return this.#next(false);
+    return this.#receiveNext(false);
   }
 
   /**
@@ -202,7 +202,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * one, undecoded and with their headers.
    */
   receiveFrames(): Promise<Uint8Array | undefined> {
-    return this.#next(true);
+    return this.#receiveNext(true);
   }
 
   /**
@@ -225,26 +225,26 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * @throws {Error} like {@linkcode receive}.
    */
   async receiveAll(onMessage: (body: Uint8Array) => void): Promise<void> {
-    if (this.#receiving) throw new Error("The connection is already being read");
-    this.#receiving = true;
+    if (this.#isReceiving) throw new Error("The connection is already being read");
+    this.#isReceiving = true;
     try {
       this.#dispatchAll(onMessage);
       while (this.#closeReason === null) {
-        // Inlined: a promise costs as much as a small message.
-        const count = await this.#conn.read(this.#readBuffer);
-        if (count === null) this.#handleEnd();
-        else if (this.#reader.pendingBytes === 0 && this.#isOneFrame(count)) {
+        // The read is inlined, because an extra promise costs as much as handling a small message.
+        const byteCount = await this.#conn.read(this.#readBuffer);
+        if (byteCount === null) this.#handleEnd();
+        else if (this.#reader.pendingBytes === 0 && this.#isOneFrame(byteCount)) {
           this.#hasReceived = true;
-          onMessage(this.#readBuffer.subarray(HEADER_BYTES, count));
+          onMessage(this.#readBuffer.subarray(HEADER_BYTES, byteCount));
         } else {
-          this.#reader.push(this.#readBuffer.subarray(0, count));
+          this.#reader.push(this.#readBuffer.subarray(0, byteCount));
           this.#dispatchAll(onMessage);
         }
       }
     } catch (error) {
       this.#closeWith(shortReason(error));
     } finally {
-      this.#receiving = false;
+      this.#isReceiving = false;
     }
   }
 
@@ -272,7 +272,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * such as an error, are still sent.
    */
   async reject(reason: string): Promise<void> {
-    this.#malformed = true;
+    this.#isMalformed = true;
     this.#closeReason ??= reason;
     await this.finish();
   }
@@ -280,7 +280,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   /** Flushes the queue and closes, waiting at most two seconds for the peer to read. */
   async finish(): Promise<void> {
     const timer = setTimeout(() => this.close(), Math.min(LINGER_MS, this.#deadlineMs));
-    await this.#writing;
+    await this.#writeLoop;
     clearTimeout(timer);
     this.close();
   }
@@ -294,24 +294,24 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     this.close();
   }
 
-  async #next(isAll: boolean): Promise<Uint8Array | undefined> {
-    if (this.#receiving) throw new Error("The connection is already being read");
-    let bytes = this.#nextFrame(isAll);
+  async #receiveNext(allFrames: boolean): Promise<Uint8Array | undefined> {
+    if (this.#isReceiving) throw new Error("The connection is already being read");
+    let bytes = this.#nextFrame(allFrames);
     if (bytes === undefined && this.#closeReason === null) {
-      const withinMs = this.#messageDeadlineMs;
-      const deadline = this.#deadline(withinMs, "no message came");
-      this.#receiving = true;
+      const timeoutMs = this.#messageDeadlineMs;
+      const deadline = this.#startDeadline(timeoutMs, "no message came");
+      this.#isReceiving = true;
       try {
         while (bytes === undefined && this.#closeReason === null) {
-          const count = await this.#conn.read(this.#readBuffer);
-          this.#handleRead(count);
-          deadline?.extend(count ?? 0);
-          bytes = this.#nextFrame(isAll);
+          const byteCount = await this.#conn.read(this.#readBuffer);
+          this.#handleRead(byteCount);
+          deadline?.extend(byteCount ?? 0);
+          bytes = this.#nextFrame(allFrames);
         }
       } catch (error) {
         this.#closeWith(shortReason(error));
       }
-      this.#receiving = false;
+      this.#isReceiving = false;
       deadline?.stop();
     }
     this.#messageDeadlineMs = this.#deadlineMs;
@@ -328,17 +328,17 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * Whether the bytes read are exactly one frame, which is common if frames are written one at a
    * time.
    */
-  #isOneFrame(count: number): boolean {
-    const length = count - HEADER_BYTES;
+  #isOneFrame(byteCount: number): boolean {
+    const length = byteCount - HEADER_BYTES;
     return length > 0 && length <= this.#maxFrameBytes &&
       readFrameLength(this.#readBuffer) === length;
   }
 
   /** Returns a buffered frame. Always undefined after {@linkcode reject} or {@linkcode close}. */
-  #nextFrame(isAll = false): Uint8Array | undefined {
-    if (this.#closed || this.#malformed) return undefined;
+  #nextFrame(allFrames = false): Uint8Array | undefined {
+    if (this.#isClosed || this.#isMalformed) return undefined;
     try {
-      const body = isAll ? this.#reader.readAll() : this.#reader.read();
+      const body = allFrames ? this.#reader.readAll() : this.#reader.read();
       if (body !== undefined) this.#hasReceived = true;
       return body;
     } catch (error) {
@@ -347,11 +347,12 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     }
   }
 
-  /** Handles the result of a read. */
-  #handleRead(count: number | null): void {
-    if (count === null) return this.#handleEnd();
-    this.#reader.push(this.#readBuffer.subarray(0, count));
-    if (count === FIRST_READ_BUFFER_BYTES) this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
+  #handleRead(byteCount: number | null): void {
+    if (byteCount === null) return this.#handleEnd();
+    this.#reader.push(this.#readBuffer.subarray(0, byteCount));
+    if (byteCount === INITIAL_READ_BUFFER_BYTES) {
+      this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
+    }
   }
 
   #handleEnd(): void {
@@ -361,35 +362,35 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   #failMalformed(error: unknown): void {
-    this.#malformed = true;
+    this.#isMalformed = true;
     this.#closeWith(`malformed: ${(error as Error).message}`);
   }
 
   /** Writes batches until nothing is queued. */
-  async #write(): Promise<void> {
+  async #writeBatches(): Promise<void> {
     // Sends in this turn go out together.
     await Promise.resolve();
-    while (this.#queue.frames.length > 0 && !this.#closed) {
-      const batch = this.#queue;
-      this.#queue = newBatch();
-      let ok = true;
-      for (const chunk of coalesce(batch)) ok &&= await this.#writeAll(chunk);
+    while (this.#nextBatch.frames.length > 0 && !this.#isClosed) {
+      const batch = this.#nextBatch;
+      this.#nextBatch = newBatch();
+      let isWritten = true;
+      for (const chunk of coalesce(batch)) isWritten &&= await this.#writeAll(chunk);
       this.#queuedBytes -= batch.bytes;
-      batch.written.resolve(ok);
+      batch.written.resolve(isWritten);
     }
     // The queue is empty, unless the connection closed.
-    this.#queue.written.resolve(false);
-    this.#queue = newBatch();
-    this.#writing = undefined;
+    this.#nextBatch.written.resolve(false);
+    this.#nextBatch = newBatch();
+    this.#writeLoop = undefined;
   }
 
   async #writeAll(bytes: Uint8Array): Promise<boolean> {
-    const deadline = this.#deadline(this.#deadlineMs, "it read nothing");
+    const deadline = this.#startDeadline(this.#deadlineMs, "it read nothing");
     try {
       for (let written = 0; written < bytes.length;) {
-        const count = await this.#conn.write(written === 0 ? bytes : bytes.subarray(written));
-        deadline?.extend(count);
-        written += count;
+        const byteCount = await this.#conn.write(written === 0 ? bytes : bytes.subarray(written));
+        deadline?.extend(byteCount);
+        written += byteCount;
       }
       return true;
     } catch (error) {
@@ -400,15 +401,15 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     }
   }
 
-  #deadline(withinMs: number, failure: string): PacedDeadline | null {
-    if (withinMs === Infinity) return null;
-    return new PacedDeadline(withinMs, () => this.#closeWith(`${failure} within ${withinMs} ms`));
+  #startDeadline(timeoutMs: number, failure: string): PacedDeadline | null {
+    if (timeoutMs === Infinity) return null;
+    return new PacedDeadline(timeoutMs, () => this.#closeWith(`${failure} within ${timeoutMs} ms`));
   }
 
   #closeWith(reason: string): void {
     this.#closeReason ??= reason;
-    if (this.#closed) return;
-    this.#closed = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#conn.close();
   }
 }
@@ -420,11 +421,11 @@ function newBatch(): Batch {
 /** Returns the buffers to write, with small frames concatenated. */
 function coalesce({ frames, bytes }: Batch): readonly Uint8Array[] {
   if (frames.length === 1 || bytes >= LARGE_FRAME_BYTES * frames.length) return frames;
-  const all = new Uint8Array(bytes);
+  const joined = new Uint8Array(bytes);
   let offset = 0;
   for (const frame of frames) {
-    all.set(frame, offset);
+    joined.set(frame, offset);
     offset += frame.length;
   }
-  return [all];
+  return [joined];
 }

@@ -21,25 +21,25 @@ function describeListenError(error: unknown, address: Address): string {
 }
 
 /**
- * Wraps a failure to connect to `what`, such as "manager", and adds a hint. The original error is
- * the cause.
+ * Wraps a failure to connect to `peerKind`, such as "manager", and adds a hint. The original error
+ * is the cause.
  *
  * @param isServer Whether users start the peer with `--listen`.
  */
 export function connectError(
   error: unknown,
-  what: string,
+  peerKind: string,
   address: Address,
   isServer = false,
 ): Error {
   if (error instanceof RejectedError) {
-    const message = `The ${what} at ${
+    const message = `The ${peerKind} at ${
       formatAddress(address)
     } rejected the connection: ${error.message}`;
     return new Error(message, { cause: error });
   }
   const reason = `${shortReason(error)}${connectHint(error, address, isServer)}`;
-  return new Error(`No ${what} at ${formatAddress(address)} (${reason})`, { cause: error });
+  return new Error(`No ${peerKind} at ${formatAddress(address)} (${reason})`, { cause: error });
 }
 
 /** Returns a hint that starts with a colon, or "". */
@@ -47,8 +47,8 @@ function connectHint(error: unknown, { host, port }: Address, isServer: boolean)
   if (error instanceof Deno.errors.ConnectionRefused) {
     if (isLoopback(host)) return ": is it running on this machine?";
     if (!isServer) return "";
-    const listen = formatAddress({ host: wildcardHostFor(host), port });
-    return `: is it running, and open to other machines with --listen ${listen}?`;
+    const wildcardAddress = formatAddress({ host: wildcardHostFor(host), port });
+    return `: is it running, and open to other machines with --listen ${wildcardAddress}?`;
   }
   return isUnanswered(error) ? `: is the address right, and TCP port ${port} open there?` : "";
 }

@@ -30,7 +30,7 @@ export interface ServerOptions extends ConnectionOptions {
 export interface ServerCounters {
   /** Connections that were passed to the handler. */
   accepted: number;
-  /** Connections closed immediately because there were too many. */
+  /** Connections rejected right after accept, because the server was at its limit. */
   turnedAway: number;
   /** Connections that sent invalid or unexpected messages. */
   malformed: number;
@@ -74,11 +74,11 @@ export class TcpServer {
   readonly #maxConnections: number;
   /** Oldest first. */
   readonly #clients = new Set<Client>();
-  readonly #handlers = new Set<Promise<void>>();
+  readonly #runningHandlers = new Set<Promise<void>>();
   readonly #authenticator: Authenticator;
-  readonly #closing = new AbortController();
-  readonly #accepting: Promise<void>;
-  #closed = false;
+  readonly #closeController = new AbortController();
+  readonly #acceptLoop: Promise<void>;
+  #isClosed = false;
 
   /**
    * Listens on `address` and passes every connection to `handler`. Port 0 means any free port.
@@ -106,7 +106,7 @@ export class TcpServer {
     this.#maxConnections = options.maxConnections ?? 256;
     this.address = { host: listener.addr.hostname, port: listener.addr.port };
     this.counters = this.#counters;
-    this.#accepting = this.#acceptAll();
+    this.#acceptLoop = this.#acceptAll();
   }
 
   /** Number of open connections. */
@@ -116,30 +116,30 @@ export class TcpServer {
 
   /** Stops listening, closes all connections and waits for their handlers. */
   async close(): Promise<void> {
-    if (!this.#closed) {
-      this.#closed = true;
-      this.#closing.abort();
+    if (!this.#isClosed) {
+      this.#isClosed = true;
+      this.#closeController.abort();
       this.#listener.close();
       for (const client of this.#clients) closeClient(client);
     }
-    await this.#accepting;
-    await Promise.all(this.#handlers);
+    await this.#acceptLoop;
+    await Promise.all(this.#runningHandlers);
   }
 
   async #acceptAll(): Promise<void> {
-    while (!this.#closed) {
+    while (!this.#isClosed) {
       try {
         this.#admit(await this.#listener.accept());
       } catch {
         // Either we are closing, a connection failed before it was accepted, or there are too many
         // open files. None of these is a reason to stop serving.
-        await pause(ACCEPT_RETRY_MS, this.#closing.signal);
+        await pause(ACCEPT_RETRY_MS, this.#closeController.signal);
       }
     }
   }
 
   #admit(conn: Deno.TcpConn): void {
-    if (this.#closed || this.#clients.size >= this.#maxConnections && !this.#evictSilent(conn)) {
+    if (this.#isClosed || this.#clients.size >= this.#maxConnections && !this.#evictSilent(conn)) {
       this.#counters.turnedAway++;
       conn.close();
       return;
@@ -148,9 +148,9 @@ export class TcpServer {
     this.#clients.add(client);
     const handler = this.#serve(client).then(() => {
       this.#clients.delete(client);
-      this.#handlers.delete(handler);
+      this.#runningHandlers.delete(handler);
     });
-    this.#handlers.add(handler);
+    this.#runningHandlers.add(handler);
   }
 
   /**
@@ -158,11 +158,12 @@ export class TcpServer {
    * flood from one host can't evict a distant member whose handshake is slow.
    */
   #evictSilent(incoming: Deno.TcpConn): boolean {
-    const isKnown = ({ connection }: Client) =>
+    const isEstablished = ({ connection }: Client) =>
       connection !== null && (this.#authenticator.seal !== null || connection.hasReceived);
-    const silent = [...this.#clients].filter((client) => !isKnown(client));
+    const silentClients = [...this.#clients].filter((client) => !isEstablished(client));
     const { hostname } = incoming.remoteAddr;
-    const client = silent.find(({ conn }) => conn.remoteAddr.hostname === hostname) ?? silent[0];
+    const client = silentClients.find(({ conn }) => conn.remoteAddr.hostname === hostname) ??
+      silentClients[0];
     if (client === undefined) return false;
     this.#authenticator.refuse(remoteHost(client), "silent");
     closeClient(client);
@@ -216,13 +217,13 @@ export class TcpServer {
     }
   }
 
-  /** Closes the connection, and sends the reason first if it suggests a misconfiguration. */
+  /** Closes the connection. If the refusal suggests a misconfiguration, sends the reason first. */
   async #reject(client: Client, refusal: Refusal | null): Promise<void> {
     if (refusal !== null) this.#authenticator.refuse(remoteHost(client), refusal);
     const reason = refusal === null ? null : remoteReason(refusal);
     if (reason === null) return closeClient(client);
     const connection = client.connection = new TcpConnection(client.conn);
-    // A coordinator's errors name the rejected request, but none has been read yet.
+    // Clients of a coordinator expect `request` in every error. No request has been read yet.
     await connection.send({ type: "error", reason, request: "" });
     await connection.finish();
   }

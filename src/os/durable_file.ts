@@ -32,8 +32,8 @@ export function replaceDurably(
   { isOnlyWriter = false, rename = Deno.renameSync }: ReplaceOptions = {},
 ): void {
   const folder = dirname(path);
-  const unique = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
-  const tempPath = join(folder, `.${basename(path)}${unique}.new`);
+  const uniqueSuffix = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
+  const tempPath = join(folder, `.${basename(path)}${uniqueSuffix}.new`);
   try {
     writeDurably(tempPath, contents);
     rename(tempPath, path);
@@ -78,7 +78,7 @@ function isUnsyncable(error: unknown): boolean {
 function writeDurably(path: string, contents: string): void {
   using file = Deno.openSync(path, { write: true, create: true, truncate: true });
   const bytes = new TextEncoder().encode(contents);
-  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+  for (let written = 0; written < bytes.length;) written += file.writeSync(bytes.subarray(written));
   file.syncSync();
 }
 

@@ -21,7 +21,7 @@ import { isRuntimeVariable } from "./runtime_variables.ts";
 
 export type Variables = Readonly<Record<string, string>>;
 
-const OWN_VARIABLES = "MPCOMM_OWN_VARIABLES";
+const OWN_NAMES_VARIABLE = "MPCOMM_OWN_VARIABLES";
 const USER_PREFIX = "MPCOMM_USER_";
 const ENVIRON_PREFIX = "MPCOMM_ENVIRON_";
 const EQUALS_SIGN = 0x3d;
@@ -30,97 +30,99 @@ const EQUALS_SIGN = 0x3d;
 const OWN_DEFAULTS = [["DENO_NO_UPDATE_CHECK", "1"], ["DENO_DISABLE_NODE_SHIM", "1"]] as const;
 
 /** The variables that were set for mpcomm itself. */
-const own = new Map<string, string>(OWN_DEFAULTS);
-/** The user's variables that Deno would obey. */
-const hidden = new Map<string, string>();
+const ownValues = new Map<string, string>(OWN_DEFAULTS);
+/** The user's variables that are hidden because Deno would obey them. */
+const hiddenValues = new Map<string, string>();
 /** The decoded entries of MPCOMM_ENVIRON_<n>, if present. */
-let snapshot: Uint8Array[] | null = null;
+let environSnapshot: Uint8Array[] | null = null;
 
 /**
  * Restores the user's environment, except for variables that Deno would obey. Call it once at
  * startup, because changing the environment isn't safe while other threads read it.
  */
 export function separateEnvironment(): void {
-  const current = new Map(Object.entries(Deno.env.toObject()));
-  const user = current.has(OWN_VARIABLES) ? undoLauncher(current) : undoDeno(current);
-  for (const [name, value] of user) {
-    if (isRuntimeVariable(name)) hidden.set(name, value);
-    else if (current.get(name) !== value) Deno.env.set(name, value);
+  const currentEnv = new Map(Object.entries(Deno.env.toObject()));
+  const userEnv = currentEnv.has(OWN_NAMES_VARIABLE)
+    ? undoLauncherChanges(currentEnv)
+    : undoDenoChanges(currentEnv);
+  for (const [name, value] of userEnv) {
+    if (isRuntimeVariable(name)) hiddenValues.set(name, value);
+    else if (currentEnv.get(name) !== value) Deno.env.set(name, value);
   }
-  for (const name of current.keys()) {
-    if (!user.has(name) || hidden.has(name)) Deno.env.delete(name);
+  for (const name of currentEnv.keys()) {
+    if (!userEnv.has(name) || hiddenValues.has(name)) Deno.env.delete(name);
   }
 }
 
 /** Recovers the user's variables from those that a launcher or a parent process passed. */
-function undoLauncher(current: ReadonlyMap<string, string>): Map<string, string> {
-  const user = new Map(current);
-  user.delete(OWN_VARIABLES);
-  for (const name of current.get(OWN_VARIABLES)!.split(" ")) {
-    const value = current.get(name);
-    if (value !== undefined) own.set(name, value);
-    user.delete(name);
+function undoLauncherChanges(currentEnv: ReadonlyMap<string, string>): Map<string, string> {
+  const userEnv = new Map(currentEnv);
+  userEnv.delete(OWN_NAMES_VARIABLE);
+  for (const name of currentEnv.get(OWN_NAMES_VARIABLE)!.split(" ")) {
+    const value = currentEnv.get(name);
+    if (value !== undefined) ownValues.set(name, value);
+    userEnv.delete(name);
   }
-  for (const [name, value] of current) {
+  for (const [name, value] of currentEnv) {
     if (!name.startsWith(USER_PREFIX)) continue;
-    user.delete(name);
-    user.set(name.slice(USER_PREFIX.length), value);
+    userEnv.delete(name);
+    userEnv.set(name.slice(USER_PREFIX.length), value);
   }
   let base64 = "";
-  for (let n = 0; own.has(ENVIRON_PREFIX + n); n++) {
-    base64 += own.get(ENVIRON_PREFIX + n);
-    own.delete(ENVIRON_PREFIX + n);
+  for (let n = 0; ownValues.has(ENVIRON_PREFIX + n); n++) {
+    base64 += ownValues.get(ENVIRON_PREFIX + n);
+    ownValues.delete(ENVIRON_PREFIX + n);
   }
-  if (base64 === "") return user;
-  snapshot = withValues(splitAtNul(Uint8Array.fromBase64(base64)));
+  if (base64 === "") return userEnv;
+  environSnapshot = fillInValues(splitAtNul(Uint8Array.fromBase64(base64)));
   // If a name occurs twice, getenv(3) returns the first entry.
-  return new Map(snapshot.map(parseEntry).filter((entry) => entry !== null).reverse());
+  return new Map(environSnapshot.map(parseEntry).filter((entry) => entry !== null).reverse());
 }
 
 /** Replaces each name-only entry with the variable that this process received. */
-function withValues(entries: Uint8Array[]): Uint8Array[] {
+function fillInValues(entries: Uint8Array[]): Uint8Array[] {
   if (entries.every((entry) => entry.includes(EQUALS_SIGN))) return entries;
   const decoder = new TextDecoder();
-  const received = new Map<string, Uint8Array>();
+  const receivedEntries = new Map<string, Uint8Array>();
   for (const entry of environmentBytes() ?? []) {
-    received.set(decoder.decode(entry.subarray(0, entry.indexOf(EQUALS_SIGN))), entry);
+    receivedEntries.set(decoder.decode(entry.subarray(0, entry.indexOf(EQUALS_SIGN))), entry);
   }
   return entries.map((entry) => {
     if (entry.includes(EQUALS_SIGN)) return entry;
     const name = decoder.decode(entry);
-    const hiddenEntry = received.get(USER_PREFIX + name)?.subarray(USER_PREFIX.length);
-    return hiddenEntry ?? received.get(name) ?? entry;
+    const hiddenEntry = receivedEntries.get(USER_PREFIX + name)?.subarray(USER_PREFIX.length);
+    return hiddenEntry ?? receivedEntries.get(name) ?? entry;
   });
 }
 
 /** Recovers the user's variables when Deno was started directly. */
-function undoDeno(current: ReadonlyMap<string, string>): Map<string, string> {
-  const user = new Map(current);
+function undoDenoChanges(currentEnv: ReadonlyMap<string, string>): Map<string, string> {
+  const userEnv = new Map(currentEnv);
   // Child mpcomm processes need this to find the source tree's packages.
-  const cache = current.get("DENO_DIR");
-  if (cache !== undefined) own.set("DENO_DIR", cache);
-  const path = current.get("PATH");
-  if (user.delete("DENO_NODE_SHIM_ACTIVE") && path !== undefined) {
-    user.set("PATH", path.replace(/^[^:]*\/node_compat_bin(?::|$)/, ""));
+  const denoDir = currentEnv.get("DENO_DIR");
+  if (denoDir !== undefined) ownValues.set("DENO_DIR", denoDir);
+  const path = currentEnv.get("PATH");
+  if (userEnv.delete("DENO_NODE_SHIM_ACTIVE") && path !== undefined) {
+    userEnv.set("PATH", path.replace(/^[^:]*\/node_compat_bin(?::|$)/, ""));
   }
-  return user;
+  return userEnv;
 }
 
 /** Returns null unless the entry is `NAME=VALUE` in UTF-8. */
 function parseEntry(bytes: Uint8Array): [name: string, value: string] | null {
   const text = decodeStrict(bytes) ?? "";
-  const at = text.indexOf("=");
-  return at > 0 ? [text.slice(0, at), text.slice(at + 1)] : null;
+  const equalsIndex = text.indexOf("=");
+  return equalsIndex > 0 ? [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)] : null;
 }
 
 /** Returns a variable that may have been set for mpcomm alone. */
 export function ownVariable(name: string): string | undefined {
-  return own.get(name) ?? Deno.env.get(name);
+  return ownValues.get(name) ?? Deno.env.get(name);
 }
 
 /** Returns the variables to add to another program's environment, so that it equals the user's. */
 export function hiddenVariables(): Variables {
-  return Object.fromEntries(hidden);
+  return Object.fromEntries(hiddenValues);
 }
 
 /** Returns the user's environment, except for the {@linkcode binaryVariables}. */
@@ -134,9 +136,9 @@ export function userEnvironment(): Variables {
  * @param extra Variables for the child alone, which it reads with {@linkcode ownVariable}.
  */
 export function childVariables(extra: Variables = {}): Variables {
-  const variables = { ...Object.fromEntries(own), ...extra };
-  variables[OWN_VARIABLES] = Object.keys(variables).join(" ");
-  for (const [name, value] of hidden) variables[USER_PREFIX + name] = value;
+  const variables = { ...Object.fromEntries(ownValues), ...extra };
+  variables[OWN_NAMES_VARIABLE] = Object.keys(variables).join(" ");
+  for (const [name, value] of hiddenValues) variables[USER_PREFIX + name] = value;
   return variables;
 }
 
@@ -150,7 +152,9 @@ export interface BinaryVariable {
 
 /** Returns the user's variables that aren't valid UTF-8. Only Linux exposes them. */
 export function binaryVariables(): BinaryVariable[] {
-  const entries = (snapshot ?? environmentBytes() ?? []).filter((it) => decodeStrict(it) === null);
+  const entries = (environSnapshot ?? environmentBytes() ?? []).filter((entry) =>
+    decodeStrict(entry) === null
+  );
   return entries.map((entry) => {
     const name = new TextDecoder().decode(entry).split("=", 1)[0]!;
     return { name, isInherited: /^[A-Za-z_]\w*$/.test(name) && hasBinaryValue(name) };

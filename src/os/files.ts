@@ -27,7 +27,7 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
 }
 
 /** The longest path of a Unix socket, without the final NUL. */
-const SOCKET_PATH_BYTES = Deno.build.os === "linux" ? 107 : 103;
+const MAX_SOCKET_PATH_BYTES = Deno.build.os === "linux" ? 107 : 103;
 
 /** The longest name that Deno generates for the folder, with a slash on each side. */
 const SOCKET_FOLDER_BYTES = "/mpcomm-0123456789abcdef/".length;
@@ -36,14 +36,14 @@ const SOCKET_FOLDER_BYTES = "/mpcomm-0123456789abcdef/".length;
  * Creates a temporary folder for Unix sockets. Falls back to /tmp if TMPDIR is too long for them.
  *
  * @param nameBytes The length of the longest socket name.
- * @param allowed A pattern that TMPDIR must also match, for programs that interpret some
+ * @param allowedPath A pattern that TMPDIR must also match, for programs that interpret some
  * characters.
  * @throws {Error} naming the parent folder.
  */
-export function makeSocketFolder(nameBytes: number, allowed?: RegExp): string {
+export function makeSocketFolder(nameBytes: number, allowedPath?: RegExp): string {
   const parent = resolve(Deno.env.get("TMPDIR") || "/tmp");
   const pathBytes = new TextEncoder().encode(parent).length + SOCKET_FOLDER_BYTES + nameBytes;
-  const isUsable = pathBytes <= SOCKET_PATH_BYTES && (allowed?.test(parent) ?? true);
+  const isUsable = pathBytes <= MAX_SOCKET_PATH_BYTES && (allowedPath?.test(parent) ?? true);
   const dir = isUsable ? parent : "/tmp";
   try {
     return Deno.makeTempDirSync({ dir, prefix: "mpcomm-" });
@@ -59,13 +59,13 @@ export function makeSocketFolder(nameBytes: number, allowed?: RegExp): string {
  * The paths of standard input. Linux can't open them if stdin is a socket, as under Node.js or
  * systemd, or another user's pipe, as under sudo.
  */
-const STANDARD_INPUT = ["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
+const STDIN_PATHS = ["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
 
 /** Opens a file or a pipe for reading. */
 export async function openToRead(
   path: string,
 ): Promise<Pick<Deno.FsFile, "read" | "readable"> & Disposable> {
-  if (!STANDARD_INPUT.includes(path)) return await Deno.open(path);
+  if (!STDIN_PATHS.includes(path)) return await Deno.open(path);
   const { stdin } = Deno;
   return {
     read: (bytes) => stdin.read(bytes),
@@ -83,9 +83,9 @@ export async function readBoundedFile(path: string, maxBytes: number): Promise<U
   const bytes = new Uint8Array(maxBytes + 1);
   let length = 0;
   while (length < bytes.length) {
-    const read = await file.read(bytes.subarray(length));
-    if (read === null) return bytes.subarray(0, length);
-    length += read;
+    const bytesRead = await file.read(bytes.subarray(length));
+    if (bytesRead === null) return bytes.subarray(0, length);
+    length += bytesRead;
   }
   return null;
 }
@@ -134,7 +134,9 @@ export async function writeChunks(
   using file = await Deno.open(path, { write: true, create: true, truncate: true });
   for (const chunk of chunks) {
     const bytes = typeof chunk === "string" ? encoder.encode(chunk) : chunk;
-    for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+    for (let written = 0; written < bytes.length;) {
+      written += await file.write(bytes.subarray(written));
+    }
   }
 }
 
@@ -144,20 +146,22 @@ export async function writeChunks(
  */
 export async function overwrite(path: string, write: () => Promise<void>): Promise<void> {
   const info = await Deno.stat(path).catch(unlessTransient(null));
-  const previous = info?.isFile ? await Deno.readFile(path).catch(unlessTransient(null)) : null;
+  const previousContents = info?.isFile
+    ? await Deno.readFile(path).catch(unlessTransient(null))
+    : null;
   try {
     await write();
   } catch (error) {
     if (info === null) await Deno.remove(path).catch(() => {});
-    if (previous !== null) await Deno.writeFile(path, previous).catch(() => {});
+    if (previousContents !== null) await Deno.writeFile(path, previousContents).catch(() => {});
     throw error;
   }
 }
 
 /** Runs a parser and prefixes its errors with `location`. */
-export function inContext<T>(location: string, read: () => T): T {
+export function inContext<T>(location: string, parse: () => T): T {
   try {
-    return read();
+    return parse();
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error;
     throw new SyntaxError(`${location}: ${error.message}`, { cause: error });

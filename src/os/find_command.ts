@@ -9,7 +9,7 @@ const EXIT_NOT_FOUND = 127;
 const EXIT_NOT_EXECUTABLE = 126;
 
 /** The search path if PATH isn't set. */
-const PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
+const DEFAULT_PATH = "/usr/local/bin:/usr/bin:/bin";
 
 /** A command that can't be run. */
 export class CommandError extends Error {
@@ -25,24 +25,26 @@ export class CommandError extends Error {
 
 /**
  * Returns the path of the program that `command` names: `command` itself if it contains a slash,
- * and otherwise the first match in `path`.
+ * and otherwise the first match in `searchPath`.
  *
  * @throws {CommandError} if no runnable program is found.
  * @throws {Error} if an I/O error or similar prevented the search.
  */
 export async function findCommand(
   command: string,
-  path = Deno.env.get("PATH") ?? PATH_DEFAULT,
+  searchPath = Deno.env.get("PATH") ?? DEFAULT_PATH,
 ): Promise<string> {
   const candidates = command.includes("/")
     ? [command]
-    : path.split(":").map((folder) => `${folder === "" ? "." : folder}/${command}`);
+    : searchPath.split(":").map((folder) => `${folder === "" ? "." : folder}/${command}`);
   let failure = new CommandError(`Command not found: ${command}`, EXIT_NOT_FOUND);
   if (command === "") throw failure;
-  let transient: Error | undefined;
+  let transientError: Error | undefined;
   for (const candidate of candidates) {
     const problem = await checkExecutable(candidate).catch((error) => {
-      transient ??= new Error(`Cannot read ${candidate}: ${fileReason(error)}`, { cause: error });
+      transientError ??= new Error(`Cannot read ${candidate}: ${fileReason(error)}`, {
+        cause: error,
+      });
       return "missing"; // A later folder may have it.
     });
     if (problem === null) return candidate;
@@ -50,7 +52,7 @@ export async function findCommand(
       failure = new CommandError(`Can't run ${candidate}: ${problem}`, EXIT_NOT_EXECUTABLE);
     }
   }
-  throw transient ?? failure;
+  throw transientError ?? failure;
 }
 
 /**

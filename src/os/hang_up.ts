@@ -6,14 +6,16 @@ import { libc, SIG_IGN } from "./libc.ts";
 
 const SIGHUP = 1;
 
-/** Larger than `struct sigaction`, whose first field is the handler, on Linux and macOS. */
+/**
+ * A buffer size that exceeds `struct sigaction` on Linux and macOS. The handler is its first field.
+ */
 const SIGACTION_WORDS = 32;
 
-let isIgnored = false;
+let isSighupIgnored = false;
 
 /** Whether SIGHUP was ignored when this process started, as by `nohup`. */
 export function ignoresHangUp(): boolean {
-  return isIgnored;
+  return isSighupIgnored;
 }
 
 /**
@@ -22,6 +24,6 @@ export function ignoresHangUp(): boolean {
  */
 export function keepIgnoringHangUp(): void {
   const action = new BigUint64Array(SIGACTION_WORDS);
-  isIgnored = libc("sigaction")(SIGHUP, null, action) === 0 && action[0] === SIG_IGN;
-  if (isIgnored) Deno.addSignalListener("SIGHUP", () => {});
+  isSighupIgnored = libc("sigaction")(SIGHUP, null, action) === 0 && action[0] === SIG_IGN;
+  if (isSighupIgnored) Deno.addSignalListener("SIGHUP", () => {});
 }

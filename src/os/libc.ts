@@ -16,7 +16,7 @@ type Libc = Deno.DynamicLibrary<typeof SYMBOLS>["symbols"];
 
 export const SIG_IGN = 1n;
 
-const loaded: Partial<Libc> = {};
+const loadedSymbols: Partial<Libc> = {};
 
 /**
  * Returns a symbol of the C library. Symbols are loaded on demand, because each takes half a
@@ -26,6 +26,7 @@ const loaded: Partial<Libc> = {};
  */
 export function libc<Name extends keyof Libc>(name: Name): Libc[Name] {
   const library = Deno.build.os === "darwin" ? "/usr/lib/libSystem.B.dylib" : "libc.so.6";
-  loaded[name] ??= Deno.dlopen(library, { [name]: SYMBOLS[name] }).symbols[name] as Libc[Name];
-  return loaded[name]!;
+  loadedSymbols[name] ??= Deno.dlopen(library, { [name]: SYMBOLS[name] })
+    .symbols[name] as Libc[Name];
+  return loadedSymbols[name]!;
 }

@@ -13,9 +13,9 @@
  * ```
  */
 
-const CAPACITY_BYTES = 4096;
-/** A larger buffer is released once it isn't needed. */
-const LARGE_BYTES = 1024 * 1024;
+const INITIAL_CAPACITY_BYTES = 4096;
+/** A spare buffer above this size is released once it isn't needed. */
+const MAX_SPARE_BYTES = 1024 * 1024;
 /** The number of digits of the largest safe integer. */
 const MAX_DIGITS = 16;
 /** The most UTF-8 bytes per UTF-16 code unit. */
@@ -38,20 +38,25 @@ export interface PlainBytes {
 }
 
 /**
- * Returns printable ASCII with up to two exceptions. A space can't be an exception, because `plain`
- * pads with it.
+ * Returns printable ASCII with up to two exceptions. A space can't be an exception, because
+ * `appendIfUnescaped` pads with spaces.
  */
-export function printableAscii(one = "\x7f", other = one): PlainBytes {
-  return { one: one.charCodeAt(0) * EACH_BYTE, other: other.charCodeAt(0) * EACH_BYTE };
+export function printableAscii(
+  firstException = "\x7f",
+  secondException = firstException,
+): PlainBytes {
+  return {
+    one: firstException.charCodeAt(0) * EACH_BYTE,
+    other: secondException.charCodeAt(0) * EACH_BYTE,
+  };
 }
 
 export class LineBuffer {
-  #bytes = new Uint8Array(CAPACITY_BYTES);
-  /** A view of `#bytes`. */
-  #words = new DataView(this.#bytes.buffer);
+  #bytes = new Uint8Array(INITIAL_CAPACITY_BYTES);
+  #view = new DataView(this.#bytes.buffer);
   #length = 0;
   /** The spare buffer, for double buffering. */
-  #lent = new Uint8Array(0);
+  #spare = new Uint8Array(0);
 
   get isEmpty(): boolean {
     return this.#length === 0;
@@ -70,9 +75,9 @@ export class LineBuffer {
     let end = start;
     do {
       // Integer division is several times as fast.
-      const rest = value < 2 ** 31 ? (value | 0) / 10 | 0 : Math.floor(value / 10);
-      bytes[end++] = value - 10 * rest + 0x30;
-      value = rest;
+      const quotient = value < 2 ** 31 ? (value | 0) / 10 | 0 : Math.floor(value / 10);
+      bytes[end++] = value - 10 * quotient + 0x30;
+      value = quotient;
     } while (value > 0);
     this.#length = end;
     for (let low = start, high = end - 1; low < high; low++, high--) {
@@ -98,10 +103,10 @@ export class LineBuffer {
   append(other: LineBuffer): void {
     const length = other.#length;
     this.#reserve(length);
-    const from = other.#bytes;
+    const source = other.#bytes;
     const bytes = this.#bytes;
-    const at = this.#length;
-    for (let i = 0; i < length; i++) bytes[at + i] = from[i]!;
+    const offset = this.#length;
+    for (let i = 0; i < length; i++) bytes[offset + i] = source[i]!;
     this.#length += length;
   }
 
@@ -110,32 +115,34 @@ export class LineBuffer {
   }
 
   /** Appends the bytes if none of them needs escaping, and returns whether it did. */
-  plain(from: Uint8Array, { one, other }: PlainBytes): boolean {
+  plain(source: Uint8Array, { one, other }: PlainBytes): boolean {
     const start = this.#length;
-    const end = start + from.length;
-    this.#reserve(from.length + 4);
-    this.#bytes.set(from, start);
-    const words = this.#words;
-    words.setInt32(end, SPACES); // Pad the last word.
+    const end = start + source.length;
+    this.#reserve(source.length + 4);
+    this.#bytes.set(source, start);
+    const view = this.#view;
+    view.setInt32(end, SPACES); // Pad the last word.
     // Participants run without TurboFan, so four bytes are checked at once. Each term sets
     // a byte's high bit: if it is above 0x7f, below a space, DEL, or equal to an exception.
-    let found = 0;
-    for (let at = start; at < end; at += 4) {
-      const word = words.getInt32(at, true);
-      found |= word | word - SPACES | word + EACH_BYTE |
+    let flags = 0;
+    for (let offset = start; offset < end; offset += 4) {
+      const word = view.getInt32(offset, true);
+      flags |= word | word - SPACES | word + EACH_BYTE |
         (word ^ one) - EACH_BYTE | (word ^ other) - EACH_BYTE;
     }
-    if ((found & HIGH_BITS) !== 0) return false;
+    if ((flags & HIGH_BITS) !== 0) return false;
     this.#length = end;
     return true;
   }
 
   /** Returns a copy of the contents and empties the buffer. */
   take(): Uint8Array<ArrayBuffer> {
-    const taken = this.#bytes.slice(0, this.#length);
+    const contents = this.#bytes.slice(0, this.#length);
     this.#length = 0;
-    if (this.#bytes.length > 16 * CAPACITY_BYTES) this.#use(new Uint8Array(CAPACITY_BYTES));
-    return taken;
+    if (this.#bytes.length > 16 * INITIAL_CAPACITY_BYTES) {
+      this.#setBuffer(new Uint8Array(INITIAL_CAPACITY_BYTES));
+    }
+    return contents;
   }
 
   /**
@@ -143,25 +150,25 @@ export class LineBuffer {
    * bytes are valid until the next call.
    */
   lend(): Uint8Array<ArrayBuffer> {
-    const lent = this.#bytes.subarray(0, this.#length);
-    const isTooLarge = this.#lent.length > Math.max(LARGE_BYTES, 16 * lent.length);
-    const next = isTooLarge ? new Uint8Array(CAPACITY_BYTES) : this.#lent;
-    this.#lent = this.#bytes;
-    this.#use(next);
+    const contents = this.#bytes.subarray(0, this.#length);
+    const isTooLarge = this.#spare.length > Math.max(MAX_SPARE_BYTES, 16 * contents.length);
+    const nextBuffer = isTooLarge ? new Uint8Array(INITIAL_CAPACITY_BYTES) : this.#spare;
+    this.#spare = this.#bytes;
+    this.#setBuffer(nextBuffer);
     this.#length = 0;
-    return lent;
+    return contents;
   }
 
   #reserve(bytes: number): void {
-    const needed = this.#length + bytes;
-    if (needed <= this.#bytes.length) return;
-    const larger = new Uint8Array(Math.max(needed, 2 * this.#bytes.length));
-    larger.set(this.#bytes.subarray(0, this.#length));
-    this.#use(larger);
+    const neededBytes = this.#length + bytes;
+    if (neededBytes <= this.#bytes.length) return;
+    const newBuffer = new Uint8Array(Math.max(neededBytes, 2 * this.#bytes.length));
+    newBuffer.set(this.#bytes.subarray(0, this.#length));
+    this.#setBuffer(newBuffer);
   }
 
-  #use(bytes: Uint8Array<ArrayBuffer>): void {
+  #setBuffer(bytes: Uint8Array<ArrayBuffer>): void {
     this.#bytes = bytes;
-    this.#words = new DataView(bytes.buffer);
+    this.#view = new DataView(bytes.buffer);
   }
 }

@@ -10,12 +10,12 @@ import { dirname, normalize } from "node:path";
  * @throws {Error} from Deno, in which case nothing was created.
  */
 export function makeFolders(folder: string): () => void {
-  const missing: string[] = [];
+  const missingFolders: string[] = [];
   for (let path = folder; isMissing(path) && path !== dirname(path); path = dirname(path)) {
     // `new/../old` can't be found until `new` exists.
-    if (isMissing(normalize(path))) missing.push(path);
+    if (isMissing(normalize(path))) missingFolders.push(path);
   }
-  const undo = () => missing.forEach(removeEmptyFolder);
+  const undo = () => missingFolders.forEach(removeEmptyFolder);
   try {
     Deno.mkdirSync(folder, { recursive: true });
   } catch (error) {

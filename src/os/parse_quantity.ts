@@ -22,9 +22,9 @@ export interface DurationRange {
   readonly maxMs: Millis;
 }
 
-const NUMBER = /^(?:\d+(?:\.\d+)?|\.\d+)$/;
-const DURATION = /^(\d+(?:\.\d+)?|\.\d+)(us|ms|s|m)$/;
-const PERCENTAGE = /^(\d+(?:\.\d+)?|\.\d+)%$/;
+const NUMBER_PATTERN = /^(?:\d+(?:\.\d+)?|\.\d+)$/;
+const DURATION_PATTERN = /^(\d+(?:\.\d+)?|\.\d+)(us|ms|s|m)$/;
+const PERCENTAGE_PATTERN = /^(\d+(?:\.\d+)?|\.\d+)%$/;
 const MINUTE_MS = 60_000;
 
 /**
@@ -40,9 +40,9 @@ export const MAX_DURATION_MS: Millis = 2 ** 31 - 1;
  * @throws {SyntaxError} quoting the text, if it is anything else.
  */
 export function parseDuration(text: string): Millis {
-  const [, digits, unit] = DURATION.exec(text) ?? [];
-  if (digits === undefined || unit === undefined) throw notADuration(text);
-  const ms = durationMs(digits, unit);
+  const [, digits, unit] = DURATION_PATTERN.exec(text) ?? [];
+  if (digits === undefined || unit === undefined) throw invalidDurationError(text);
+  const ms = toMillis(digits, unit);
   if (ms > MAX_DURATION_MS) {
     throw new SyntaxError(`${quote(text)} is too long: use at most 24 days`);
   }
@@ -56,16 +56,16 @@ export function parseDuration(text: string): Millis {
  * @throws {SyntaxError} if the text is malformed, or the range is descending.
  */
 export function parseDurationRange(text: string): DurationRange {
-  const dash = text.indexOf("-");
-  if (dash <= 0) {
+  const dashIndex = text.indexOf("-");
+  if (dashIndex <= 0) {
     const ms = parseDuration(text);
     return { minMs: ms, maxMs: ms };
   }
-  const first = text.slice(0, dash);
-  const second = text.slice(dash + 1);
-  const maxMs = parseDuration(second);
-  const unit = DURATION.exec(second)?.[2] ?? "";
-  const minMs = parseDuration(NUMBER.test(first) ? first + unit : first);
+  const minText = text.slice(0, dashIndex);
+  const maxText = text.slice(dashIndex + 1);
+  const maxMs = parseDuration(maxText);
+  const unit = DURATION_PATTERN.exec(maxText)?.[2] ?? "";
+  const minMs = parseDuration(NUMBER_PATTERN.test(minText) ? minText + unit : minText);
   if (minMs > maxMs) {
     throw new SyntaxError(`The range ${quote(text)} starts above its end`);
   }
@@ -95,8 +95,8 @@ export function formatDuration(ms: Millis): string {
  * @throws {SyntaxError} quoting the text, if it is anything else.
  */
 export function parsePercentage(text: string): number {
-  const digits = PERCENTAGE.exec(text)?.[1];
-  if (digits === undefined) throw notAPercentage(text);
+  const digits = PERCENTAGE_PATTERN.exec(text)?.[1];
+  if (digits === undefined) throw invalidPercentageError(text);
   const fraction = Number(`${digits}e-2`);
   if (fraction > 1) throw new SyntaxError(`${quote(text)} is more than 100%`);
   return fraction;
@@ -115,7 +115,7 @@ export function formatPercentage(fraction: number): string {
 }
 
 /** Scales by moving the decimal point, which avoids rounding. */
-function durationMs(digits: string, unit: string): Millis {
+function toMillis(digits: string, unit: string): Millis {
   switch (unit) {
     case "us":
       return Number(`${digits}e-3`);
@@ -128,12 +128,12 @@ function durationMs(digits: string, unit: string): Millis {
   }
 }
 
-function notADuration(text: string): SyntaxError {
+function invalidDurationError(text: string): SyntaxError {
   if (text === "") return new SyntaxError("A duration is empty: write one such as 250ms");
-  if (NUMBER.test(text)) {
+  if (NUMBER_PATTERN.test(text)) {
     return new SyntaxError(`${quote(text)} has no unit: write ${text}ms or ${text}s`);
   }
-  if (DURATION.test(text.replace(/^-/, ""))) {
+  if (DURATION_PATTERN.test(text.replace(/^-/, ""))) {
     return new SyntaxError(`${quote(text)} is negative: a duration is 0 or more`);
   }
   return new SyntaxError(
@@ -141,12 +141,12 @@ function notADuration(text: string): SyntaxError {
   );
 }
 
-function notAPercentage(text: string): SyntaxError {
+function invalidPercentageError(text: string): SyntaxError {
   if (text === "") return new SyntaxError("A percentage is empty: write one such as 1%");
-  if (NUMBER.test(text)) {
+  if (NUMBER_PATTERN.test(text)) {
     return new SyntaxError(`${quote(text)} has no percent sign: write ${percentHint(text)}`);
   }
-  if (PERCENTAGE.test(text.replace(/^-/, ""))) {
+  if (PERCENTAGE_PATTERN.test(text.replace(/^-/, ""))) {
     return new SyntaxError(`${quote(text)} is negative: a percentage is from 0% to 100%`);
   }
   return new SyntaxError(

@@ -17,11 +17,11 @@ export async function pause(ms: Millis, signal?: AbortSignal): Promise<void> {
 
 /** Waits for `work`, but at most `ms` milliseconds. */
 export async function waitAtMost(ms: Millis, work: Promise<unknown>): Promise<void> {
-  const done = new AbortController();
+  const timerController = new AbortController();
   try {
-    await Promise.race([work, pause(ms, done.signal)]);
+    await Promise.race([work, pause(ms, timerController.signal)]);
   } finally {
-    done.abort();
+    timerController.abort();
   }
 }
 
@@ -38,32 +38,32 @@ const BYTES_PER_MS = 8;
  */
 export class PacedDeadline {
   readonly #onTimeout: () => void;
-  #endsAt: Millis;
+  #expiresAt: Millis;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #expiry: ReturnType<typeof setImmediate> | undefined;
+  #expiryImmediate: ReturnType<typeof setImmediate> | undefined;
 
   /** Starts the timer. `ms` may be Infinity. */
   constructor(ms: Millis, onTimeout: () => void) {
     this.#onTimeout = onTimeout;
-    this.#endsAt = performance.now() + ms;
-    if (ms < Infinity) this.#wait(ms);
+    this.#expiresAt = performance.now() + ms;
+    if (ms < Infinity) this.#startTimer(ms);
   }
 
   /** Extends the deadline for the bytes transferred. */
   extend(bytes: number): void {
-    this.#endsAt += bytes / BYTES_PER_MS;
+    this.#expiresAt += bytes / BYTES_PER_MS;
   }
 
   stop(): void {
     clearTimeout(this.#timer);
-    clearImmediate(this.#expiry);
+    clearImmediate(this.#expiryImmediate);
   }
 
-  #wait(ms: Millis): void {
+  #startTimer(ms: Millis): void {
     this.#timer = setTimeout(() => {
-      const restMs = this.#endsAt - performance.now();
-      if (restMs > 0) this.#wait(restMs);
-      else this.#expiry = setImmediate(this.#onTimeout);
+      const remainingMs = this.#expiresAt - performance.now();
+      if (remainingMs > 0) this.#startTimer(remainingMs);
+      else this.#expiryImmediate = setImmediate(this.#onTimeout);
     }, ms);
   }
 }

@@ -5,15 +5,15 @@
 
 /** Returns the whole command line, including Deno and its flags. Null except on Linux. */
 export function commandLineBytes(): Uint8Array[] | null {
-  return readList("/proc/self/cmdline");
+  return readNulSeparated("/proc/self/cmdline");
 }
 
 /** Returns the `NAME=VALUE` entries that this process started with. Null except on Linux. */
 export function environmentBytes(): Uint8Array[] | null {
-  return readList("/proc/self/environ");
+  return readNulSeparated("/proc/self/environ");
 }
 
-function readList(path: string): Uint8Array[] | null {
+function readNulSeparated(path: string): Uint8Array[] | null {
   try {
     return splitAtNul(Deno.readFileSync(path));
   } catch {
@@ -45,8 +45,10 @@ export function decodeStrict(bytes: Uint8Array): string | null {
  */
 export function findInvalidArgument(): string | undefined {
   const { args } = Deno;
-  const isSuspect = (arg: string) => arg.includes("\uFFFD");
-  if (!args.some(isSuspect) || Deno.build.os === "windows") return undefined;
+  const hasReplacementCharacter = (arg: string) => arg.includes("\uFFFD");
+  if (!args.some(hasReplacementCharacter) || Deno.build.os === "windows") return undefined;
   const bytes = commandLineBytes()?.slice(-args.length);
-  return args.find((arg, i) => isSuspect(arg) && !(bytes?.[i] && decodeStrict(bytes[i]) === arg));
+  return args.find((arg, i) =>
+    hasReplacementCharacter(arg) && !(bytes?.[i] && decodeStrict(bytes[i]) === arg)
+  );
 }

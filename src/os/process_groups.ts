@@ -30,12 +30,13 @@ export function groupExists(group: number): boolean {
 }
 
 /**
- * Whether a process group has a live process other than `except`. True if that can't be determined.
+ * Whether a process group has a live process other than `ignoredPid`. True if that can't be
+ * determined.
  */
-export async function isGroupAlive(group: number, except = 0): Promise<boolean> {
+export async function isGroupAlive(group: number, ignoredPid = 0): Promise<boolean> {
   if (!groupExists(group)) return false;
   try {
-    return (await listGroup(group)).some((row) => row.pid !== except && !row.isZombie);
+    return (await listGroup(group)).some((row) => row.pid !== ignoredPid && !row.isZombie);
   } catch {
     return true;
   }

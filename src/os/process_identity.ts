@@ -16,17 +16,17 @@ export type { ProcessIdentity };
 /** The index of `starttime` among the fields after the name: see proc_pid_stat(5). */
 const START_TIME_FIELD = 19;
 
-let own: ProcessIdentity | null | undefined;
+let cachedIdentity: ProcessIdentity | null | undefined;
 
 /** This process's identity; null if the system doesn't provide one. */
 export function ownIdentity(): ProcessIdentity | null {
-  if (own !== undefined) return own;
+  if (cachedIdentity !== undefined) return cachedIdentity;
   try {
-    own = Deno.build.os === "darwin" ? darwinIdentity() : linuxIdentity();
+    cachedIdentity = Deno.build.os === "darwin" ? darwinIdentity() : linuxIdentity();
   } catch {
-    own = null; // No /proc, or no permission.
+    cachedIdentity = null; // No /proc, or no permission.
   }
-  return own;
+  return cachedIdentity;
 }
 
 /** Whether the local kernel proves that the process has exited. False if unknown. */
@@ -63,19 +63,19 @@ export function ownBoot(): string | null {
 
 /** Whether the process started on another machine, or on this one before it rebooted. */
 export function isFromOtherBoot({ scope }: ProcessIdentity): boolean {
-  const boot = ownBoot();
-  return boot !== null && scope.split(" ")[0] !== boot;
+  const bootId = ownBoot();
+  return bootId !== null && scope.split(" ")[0] !== bootId;
 }
 
 function linuxIdentity(): ProcessIdentity {
-  const boot = Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
-  if (boot === "") throw new Error("The boot ID is hidden");
-  const scope = [boot, Deno.readLinkSync("/proc/self/ns/pid"), timeNamespace()].join(" ");
+  const bootId = Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
+  if (bootId === "") throw new Error("The boot ID is hidden");
+  const scope = [bootId, Deno.readLinkSync("/proc/self/ns/pid"), timeNamespace()].join(" ");
   // Several IDs mean that /proc belongs to an outer PID namespace, where our PIDs refer to other
   // processes.
-  const isOwnProc = /^NSpid:\s+\d+$/m.test(Deno.readTextFileSync("/proc/self/status"));
-  const startTicks = isOwnProc ? readStat(Deno.pid)?.startTicks ?? 0 : 0;
-  return { scope: isOwnProc ? scope : `${scope} outer`, pid: Deno.pid, startTicks };
+  const isProcInOwnNamespace = /^NSpid:\s+\d+$/m.test(Deno.readTextFileSync("/proc/self/status"));
+  const startTicks = isProcInOwnNamespace ? readStat(Deno.pid)?.startTicks ?? 0 : 0;
+  return { scope: isProcInOwnNamespace ? scope : `${scope} outer`, pid: Deno.pid, startTicks };
 }
 
 function timeNamespace(): string {
@@ -93,8 +93,8 @@ function darwinIdentity(): ProcessIdentity | null {
   const value = new Uint8Array(64);
   const size = new BigUint64Array([BigInt(value.length)]);
   if (libc("sysctlbyname")(name, value, size, null, 0n) !== 0) return null;
-  const boot = /^[0-9A-F-]{36}/i.exec(new TextDecoder().decode(value));
-  return boot === null ? null : { scope: boot[0], pid: Deno.pid, startTicks: 0 };
+  const bootId = /^[0-9A-F-]{36}/i.exec(new TextDecoder().decode(value));
+  return bootId === null ? null : { scope: bootId[0], pid: Deno.pid, startTicks: 0 };
 }
 
 /** Null if /proc doesn't show the process. */

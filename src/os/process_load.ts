@@ -55,26 +55,26 @@ export interface ProcessLoad {
   readonly busyRate: number;
 }
 
-/** Computes the load on `ports` from two readings that were taken `ms` apart. */
+/** Computes the load on `ports` from two readings that were taken `elapsedMs` apart. */
 export function loadBetween(
   before: LoadCounts,
   after: LoadCounts,
   ports: readonly number[],
-  ms: Millis,
+  elapsedMs: Millis,
 ): ProcessLoad {
-  const droppedAt = ({ dropped }: LoadCounts): number =>
+  const countDropped = ({ dropped }: LoadCounts): number =>
     sumBy(ports, (port) => dropped.get(port) ?? 0);
-  const dropped = droppedAt(after) - droppedAt(before);
-  const percent = Math.round(100 * (after.busyMs - before.busyMs) / Math.max(1, ms));
+  const dropped = countDropped(after) - countDropped(before);
+  const percent = Math.round(100 * (after.busyMs - before.busyMs) / Math.max(1, elapsedMs));
   return { dropped: Math.max(0, dropped), busyRate: Math.min(100, Math.max(0, percent)) / 100 };
 }
 
 export class LoadMeter {
-  readonly #before: LoadCounts | null;
-  readonly #since: Millis = performance.now();
+  readonly #initialCounts: LoadCounts | null;
+  readonly #startedAt: Millis = performance.now();
 
   private constructor(before: LoadCounts | null) {
-    this.#before = before;
+    this.#initialCounts = before;
   }
 
   static async start(): Promise<LoadMeter> {
@@ -83,9 +83,9 @@ export class LoadMeter {
 
   /** Returns the load on `ports` since the start, or null if the system doesn't provide it. */
   async read(ports: readonly number[]): Promise<ProcessLoad | null> {
-    const ms = performance.now() - this.#since;
+    const elapsedMs = performance.now() - this.#startedAt;
     const after = await loadCounts();
-    if (this.#before === null || after === null) return null;
-    return loadBetween(this.#before, after, ports, ms);
+    if (this.#initialCounts === null || after === null) return null;
+    return loadBetween(this.#initialCounts, after, ports, elapsedMs);
   }
 }

@@ -36,10 +36,10 @@ const MAX_CONCURRENT_READS = 32;
  * pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
  * The name may contain spaces, brackets and line breaks.
  */
-const STAT =
+const PROC_STAT_LINE =
   /^(\d+) \(.{0,64}?\) (\S) (\d+) (\d+) -?\d+ -?\d+ (-?\d+) (?:(?:\S+ ){15}(\d+))?[^\n]*$/gms;
 
-const PS = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+)(?: +(\d+))? *$/gm;
+const PS_LINE = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+)(?: +(\d+))? *$/gm;
 
 /**
  * Lists all processes, in a few milliseconds.
@@ -47,7 +47,7 @@ const PS = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+)(?: +(\d+))? *$/gm;
  * @throws {Error} if /proc and `ps` are both missing.
  */
 export async function listProcesses(): Promise<ProcessTable> {
-  const pids = processIds();
+  const pids = listPids();
   const table = pids === null ? await runPs() : await readProcesses(pids);
   if (!table.has(Deno.pid)) throw new Error("Can't list this machine's processes");
   return table;
@@ -59,13 +59,13 @@ export async function listProcesses(): Promise<ProcessTable> {
  * @throws {Error} if /proc and `ps` are both missing.
  */
 export async function listGroup(group: number): Promise<ProcessRow[]> {
-  const members = processIds()?.filter((pid) => libc("getpgid")(pid) === group);
+  const members = listPids()?.filter((pid) => libc("getpgid")(pid) === group);
   const table = members === undefined ? await listProcesses() : await readProcesses(members);
   return [...table.values()].filter((row) => row.group === group);
 }
 
 /** Returns the PIDs in /proc, or null if /proc is missing or belongs to another PID namespace. */
-function processIds(): number[] | null {
+function listPids(): number[] | null {
   try {
     if (Deno.readLinkSync("/proc/self") !== String(Deno.pid)) return null;
     return Array.from(Deno.readDirSync("/proc"), ({ name }) => Number(name)).filter((n) => n > 0);
@@ -76,8 +76,8 @@ function processIds(): number[] | null {
 
 async function readProcesses(pids: readonly number[]): Promise<ProcessTable> {
   const lines: string[] = [];
-  for (let at = 0; at < pids.length; at += MAX_CONCURRENT_READS) {
-    lines.push(...await Promise.all(pids.slice(at, at + MAX_CONCURRENT_READS).map(readStat)));
+  for (let start = 0; start < pids.length; start += MAX_CONCURRENT_READS) {
+    lines.push(...await Promise.all(pids.slice(start, start + MAX_CONCURRENT_READS).map(readStat)));
   }
   return parseProcesses(lines.join(""));
 }
@@ -102,7 +102,7 @@ async function runPs(): Promise<ProcessTable> {
 /** Parses the output of /proc or `ps`, skipping unreadable lines. */
 export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
   const table = new Map<number, ProcessRow>();
-  const format = /^\d+ \(/.test(text) ? STAT : PS;
+  const format = /^\d+ \(/.test(text) ? PROC_STAT_LINE : PS_LINE;
   for (const [, pid, state, parent, group, terminalGroup, resident = 0] of text.matchAll(format)) {
     table.set(Number(pid), {
       pid: Number(pid),
@@ -110,43 +110,43 @@ export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
       group: Number(group),
       terminalGroup: Number(terminalGroup),
       isZombie: state === "Z",
-      residentBytes: Number(resident) * (format === PS ? 1024 : pageBytes),
+      residentBytes: Number(resident) * (format === PS_LINE ? 1024 : pageBytes),
     });
   }
   return table;
 }
 
 /**
- * Returns the process groups of `root` and its descendants. Orphaned descendants can't be found.
+ * Returns the process groups of `rootPid` and its descendants. Orphaned descendants can't be found.
  */
-export function descendantGroups(table: ProcessTable, root: number): Set<number> {
+export function descendantGroups(table: ProcessTable, rootPid: number): Set<number> {
   const groups = new Set<number>();
   for (const { pid, group } of table.values()) {
-    if (group > 1 && isInSubtree(table, pid, root)) groups.add(group);
+    if (group > 1 && isInSubtree(table, pid, rootPid)) groups.add(group);
   }
   return groups;
 }
 
-/** Whether `pid` is `root` or one of its descendants. */
-function isInSubtree(table: ProcessTable, pid: number, root: number): boolean {
+/** Whether `pid` is `rootPid` or one of its descendants. */
+function isInSubtree(table: ProcessTable, pid: number, rootPid: number): boolean {
   // A table read while processes started and exited might contain cycles.
-  for (let steps = 0, at = pid; at > 0 && steps <= table.size; steps++) {
-    if (at === root) return true;
-    at = table.get(at)?.parent ?? 0;
+  for (let steps = 0, ancestor = pid; ancestor > 0 && steps <= table.size; steps++) {
+    if (ancestor === rootPid) return true;
+    ancestor = table.get(ancestor)?.parent ?? 0;
   }
   return false;
 }
 
 /**
  * Whether a process may give the terminal to a process group that it starts. Its own group must be
- * in the foreground, and no other member of that group may need the terminal. An ancestor that
- * waits for it, such as a script, doesn't; another process in its pipeline, such as a pager, may.
+ * in the foreground, and no other member of that group may need the terminal. A waiting ancestor,
+ * such as a script, doesn't need it; another process in the pipeline, such as a pager, might.
  */
-export function canPassTerminal(table: ProcessTable, self: number): boolean {
-  const own = table.get(self);
-  if (own === undefined || own.terminalGroup !== own.group) return false;
+export function canPassTerminal(table: ProcessTable, selfPid: number): boolean {
+  const ownRow = table.get(selfPid);
+  if (ownRow === undefined || ownRow.terminalGroup !== ownRow.group) return false;
   return table.values().every(({ pid, group }) =>
-    group !== own.group || isInSubtree(table, self, pid) || isInSubtree(table, pid, self)
+    group !== ownRow.group || isInSubtree(table, selfPid, pid) || isInSubtree(table, pid, selfPid)
   );
 }
 
@@ -154,16 +154,18 @@ export function canPassTerminal(table: ProcessTable, self: number): boolean {
  * Whether another process group has the process's terminal, because the process was started with
  * `&`.
  */
-export function isInBackground(table: ProcessTable, self: number): boolean {
-  const own = table.get(self);
-  return own !== undefined && own.terminalGroup > 0 && own.terminalGroup !== own.group;
+export function isInBackground(table: ProcessTable, selfPid: number): boolean {
+  const ownRow = table.get(selfPid);
+  return ownRow !== undefined && ownRow.terminalGroup > 0 && ownRow.terminalGroup !== ownRow.group;
 }
 
-/** Whether the terminal's foreground group has a process other than `root` and its descendants. */
-export function isTerminalTaken(table: ProcessTable, self: number, root: number): boolean {
-  const terminalGroup = table.get(self)?.terminalGroup ?? 0;
+/**
+ * Whether the terminal's foreground group has a process other than `rootPid` and its descendants.
+ */
+export function isTerminalTaken(table: ProcessTable, selfPid: number, rootPid: number): boolean {
+  const terminalGroup = table.get(selfPid)?.terminalGroup ?? 0;
   return terminalGroup > 0 &&
     table.values().some(({ pid, group, isZombie }) =>
-      group === terminalGroup && !isZombie && !isInSubtree(table, pid, root)
+      group === terminalGroup && !isZombie && !isInSubtree(table, pid, rootPid)
     );
 }

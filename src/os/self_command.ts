@@ -50,13 +50,14 @@ export interface RunningForm {
 const SOURCE_PATH = "/src/os/self_command.ts";
 
 /**
- * Returns the command that starts mpcomm with `args`, in the same form as the running process.
+ * Returns the command that starts mpcomm with `args`, in the same way as the running process was
+ * started.
  *
  * The source tree starts its own `main.ts` rather than the running program's main module, which
- * differs in a test. `form` is for tests.
+ * differs in a test. `runtime` is for tests.
  */
-export function selfCommand(args: readonly string[], form = runningForm()): SelfCommand {
-  const { standalone, execPath, moduleUrl, mainUrl } = form;
+export function selfCommand(args: readonly string[], runtime = currentRuntimeInfo()): SelfCommand {
+  const { standalone, execPath, moduleUrl, mainUrl } = runtime;
   if (standalone) return { command: execPath, args: [...args] };
   if (!moduleUrl.endsWith(SOURCE_PATH)) {
     return { command: execPath, args: ["run", ...BUNDLE_FLAGS, fileURLToPath(mainUrl), ...args] };
@@ -81,13 +82,17 @@ export function spawnSelf(
   mpcommArgs: readonly string[],
   options: SpawnSelfOptions,
 ): Deno.ChildProcess {
-  const { ownEnv, wrapper = [], env, ...rest } = options;
+  const { ownEnv, wrapper = [], env, ...commandOptions } = options;
   const self = selfCommand(mpcommArgs);
   const [command, ...args] = [...wrapper, self.command, ...self.args];
-  return startChild(command!, { ...rest, args, env: { ...childVariables(ownEnv), ...env } });
+  return startChild(command!, {
+    ...commandOptions,
+    args,
+    env: { ...childVariables(ownEnv), ...env },
+  });
 }
 
-function runningForm(): RunningForm {
+function currentRuntimeInfo(): RunningForm {
   return {
     standalone: Deno.build.standalone,
     execPath: Deno.execPath(),

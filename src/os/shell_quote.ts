@@ -14,8 +14,8 @@ export function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Matches whitespace or one piece of a word: plain, single-quoted, double-quoted or escaped. */
-const PIECE = /(\s+)|([^\s'"\\]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])/y;
+/** Matches whitespace or one piece of a word: unquoted, single-quoted, double-quoted or escaped. */
+const WORD_PIECE = /(\s+)|([^\s'"\\]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])/y;
 
 /**
  * Splits a command line, handling quotes and backslashes like a shell. Nothing is expanded.
@@ -25,11 +25,13 @@ const PIECE = /(\s+)|([^\s'"\\]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])/y;
 export function shellSplit(line: string): string[] {
   const words: string[] = [];
   let isInWord = false;
-  for (let at = 0; at < line.length; at = PIECE.lastIndex) {
-    PIECE.lastIndex = at;
-    const [whole, blank, plain, single, double, escaped] = PIECE.exec(line) ?? [];
-    if (whole === undefined) throw new SyntaxError(`a ${line[at]} isn't closed`);
-    const piece = plain ?? single ?? double?.replace(/\\([$`"\\])/g, "$1") ?? escaped;
+  for (let offset = 0; offset < line.length; offset = WORD_PIECE.lastIndex) {
+    WORD_PIECE.lastIndex = offset;
+    const [match, blank, unquoted, singleQuoted, doubleQuoted, escaped] = WORD_PIECE.exec(line) ??
+      [];
+    if (match === undefined) throw new SyntaxError(`a ${line[offset]} isn't closed`);
+    const piece = unquoted ?? singleQuoted ?? doubleQuoted?.replace(/\\([$`"\\])/g, "$1") ??
+      escaped;
     if (piece !== undefined) words.push((isInWord ? words.pop() : "") + piece);
     isInWord = blank === undefined;
   }

@@ -13,16 +13,18 @@ import { commandLineBytes } from "./process_bytes.ts";
 
 const SIGUSR1 = Deno.build.os === "darwin" ? 30 : 10;
 
-/** Deno listens after 500 ms. A start that took longer than this may have lost the race. */
+/**
+ * Deno adds its listener after 500 ms. A start that took longer than this may have lost the race.
+ */
 const SLOW_START_MS = 400;
 
 /** How long a signal that Deno's handler has caught may take to reach its listener. */
-const DELIVERY_MS = 20;
+const SIGNAL_DELIVERY_MS = 20;
 
 /** How often {@linkcode watchSigusr1} checks for the signal. */
 const POLL_MS = 25;
 
-let state: "deno" | "ignored" | "watched" = "deno";
+let sigusr1State: "deno" | "ignored" | "watched" = "deno";
 
 /**
  * Ignores SIGUSR1 from now on, and closes the debugger if the signal arrived during a slow start.
@@ -30,9 +32,9 @@ let state: "deno" | "ignored" | "watched" = "deno";
 export async function ignoreSigusr1(): Promise<void> {
   Deno.addSignalListener("SIGUSR1", () => {});
   libc("signal")(SIGUSR1, SIG_IGN);
-  state = "ignored";
+  sigusr1State = "ignored";
   if (performance.now() < SLOW_START_MS || mayHaveInspectFlag()) return;
-  await new Promise((resolve) => setTimeout(resolve, DELIVERY_MS));
+  await new Promise((resolve) => setTimeout(resolve, SIGNAL_DELIVERY_MS));
   const inspector = await import("node:inspector");
   if (inspector.url() !== undefined) inspector.close();
 }
@@ -51,7 +53,7 @@ function mayHaveInspectFlag(): boolean {
  * survive the signal during startup.
  */
 export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
-  if (state !== "ignored") return spawn();
+  if (sigusr1State !== "ignored") return spawn();
   libc("signal")(SIGUSR1, Deno.UnsafePointer.value(libc("getpid"))); // A handler without effect.
   try {
     return spawn();
@@ -69,7 +71,7 @@ export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
 export function watchSigusr1(listener: () => void): Disposable {
   const handler = Deno.UnsafePointer.value(libc("sigignore"));
   libc("signal")(SIGUSR1, handler);
-  state = "watched";
+  sigusr1State = "watched";
   const timer = setInterval(() => {
     if (libc("signal")(SIGUSR1, handler) === SIG_IGN) listener();
   }, POLL_MS);
@@ -77,7 +79,7 @@ export function watchSigusr1(listener: () => void): Disposable {
     [Symbol.dispose]() {
       clearInterval(timer);
       libc("signal")(SIGUSR1, SIG_IGN);
-      state = "ignored";
+      sigusr1State = "ignored";
     },
   };
 }

@@ -4,14 +4,14 @@ import { join } from "node:path";
 
 /** Returns the default folder for mpcomm's state, or null if the environment doesn't define one. */
 export function stateFolder(): string | null {
-  const state = Deno.env.get("XDG_STATE_HOME");
-  if (state) return join(state, "mpcomm");
+  const stateHome = Deno.env.get("XDG_STATE_HOME");
+  if (stateHome) return join(stateHome, "mpcomm");
   const home = Deno.env.get("HOME") || Deno.env.get("USERPROFILE");
   if (!home) return null;
   // After `sudo -E`, root would create folders in the user's home that the user can't write to.
   const isOtherUsersHome = Deno.uid() === 0 && ownerUid(home) !== 0;
-  const own = isOtherUsersHome ? process.getBuiltinModule("node:os").userInfo().homedir : home;
-  return join(own, ".local", "state", "mpcomm");
+  const ownHome = isOtherUsersHome ? process.getBuiltinModule("node:os").userInfo().homedir : home;
+  return join(ownHome, ".local", "state", "mpcomm");
 }
 
 /** Returns 0 if the folder doesn't exist. */

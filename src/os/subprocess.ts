@@ -8,7 +8,7 @@ import { libc } from "./libc.ts";
 import { withDefaultSigusr1 } from "./sigusr1.ts";
 
 /** The children that Deno waits for. */
-const children = new Set<number>();
+const childPids = new Set<number>();
 
 /** Starts a program, as `Deno.Command` does. */
 export function startProgram(command: string, options: Deno.CommandOptions): Deno.ChildProcess {
@@ -36,17 +36,17 @@ export function startNodeChild<Child extends NodeChild>(start: () => Child): Chi
   const child = withDefaultSigusr1(start);
   const { pid } = child;
   if (pid === undefined) return child;
-  children.add(pid);
-  child.once("exit", () => children.delete(pid));
+  childPids.add(pid);
+  child.once("exit", () => childPids.delete(pid));
   return child;
 }
 
 /** Starts a child with nothing added to its environment. */
 export function startChild(command: string, options: Deno.CommandOptions): Deno.ChildProcess {
   const child = new Deno.Command(command, options).spawn();
-  children.add(child.pid);
-  const forget = () => children.delete(child.pid);
-  child.status.then(forget, forget);
+  childPids.add(child.pid);
+  const untrack = () => childPids.delete(child.pid);
+  child.status.then(untrack, untrack);
   return child;
 }
 
@@ -61,8 +61,10 @@ const WNOWAIT = 0x1000000;
 const SIGINFO_WORDS = 32;
 const SI_PID = 4;
 
-/** The retry delay when a child that Deno is about to reap hides the other zombies. */
-const RETRY_MS = 10;
+/**
+ * waitid reports one zombie at a time. If Deno is about to reap that one, retry after this delay.
+ */
+const REAP_RETRY_MS = 10;
 
 /** Makes this process reap the orphans that it inherits, if it is process 1 of a PID namespace. */
 export function reapOrphansAsInit(): void {
@@ -77,8 +79,8 @@ function reapOrphans(): void {
     libc("waitid")(P_ALL, 0, info, WEXITED | WNOHANG | WNOWAIT);
     const pid = info[SI_PID]!;
     if (pid === 0) return;
-    // Reaping one of these would steal its exit code from Deno.
-    if (children.has(pid)) return Deno.unrefTimer(setTimeout(reapOrphans, RETRY_MS));
+    // Reaping one of Deno's children would steal its exit code.
+    if (childPids.has(pid)) return Deno.unrefTimer(setTimeout(reapOrphans, REAP_RETRY_MS));
     libc("waitid")(P_PID, pid, info, WEXITED | WNOHANG);
   }
 }

@@ -7,7 +7,7 @@
  * A path, or an abstract socket after `@`. Other address types, which virtual machines use to reach
  * their hosts, are ignored.
  */
-const ADDRESS = /^[/@]./;
+const SUPPORTED_ADDRESS = /^[/@]./;
 
 /**
  * Sends a state such as `READY=1` to systemd. Does nothing without systemd.
@@ -18,11 +18,11 @@ export async function notifyServiceManager(
   state: string,
   address = Deno.env.get("NOTIFY_SOCKET") ?? "",
 ): Promise<void> {
-  if (!ADDRESS.test(address)) return;
+  if (!SUPPORTED_ADDRESS.test(address)) return;
   const path = address.replace(/^@/, "\0");
   // Deno sends only from a bound socket, and an abstract address leaves no file.
-  const own = `\0mpcomm-${crypto.randomUUID()}`;
-  const socket = Deno.listenDatagram({ transport: "unixpacket", path: own });
+  const localPath = `\0mpcomm-${crypto.randomUUID()}`;
+  const socket = Deno.listenDatagram({ transport: "unixpacket", path: localPath });
   try {
     await socket.send(new TextEncoder().encode(state), { transport: "unixpacket", path });
   } finally {
@@ -31,20 +31,20 @@ export async function notifyServiceManager(
 }
 
 /**
- * Until the process is ready, systemd's start timeout is extended by this much, every half of this
- * time.
+ * Until the process is ready, systemd's start timeout is extended by this much. The extension is
+ * renewed at half time.
  */
-const EXTENSION_MS = 3_600_000;
+const TIMEOUT_EXTENSION_MS = 3_600_000;
 
 /** Reports a process's readiness to systemd: each change once, and in order. */
 export class ServiceNotifier {
   readonly #onError: (error: Error) => void;
   readonly #address: string;
-  #sending: Promise<void> = Promise.resolve();
+  #sendChain: Promise<void> = Promise.resolve();
   #status = "";
   #wasReady = false;
   #hasFailed = false;
-  #extensions: ReturnType<typeof setInterval> | undefined;
+  #extensionTimer: ReturnType<typeof setInterval> | undefined;
 
   /** `onError` is called for the first notification that fails. */
   constructor(onError: (error: Error) => void, address = Deno.env.get("NOTIFY_SOCKET") ?? "") {
@@ -57,28 +57,28 @@ export class ServiceNotifier {
    * then. systemd can't revoke readiness, so later changes show only in the status.
    */
   report(isReady: boolean, status: string): void {
-    if (!ADDRESS.test(this.#address)) return;
+    if (!SUPPORTED_ADDRESS.test(this.#address)) return;
     if (status !== this.#status) this.#send(`STATUS=${status.replaceAll("\n", " ")}`);
     this.#status = status;
     if (this.#wasReady) return;
     if (isReady) {
       this.#wasReady = true;
-      clearInterval(this.#extensions);
+      clearInterval(this.#extensionTimer);
       this.#send("READY=1");
-    } else if (this.#extensions === undefined) {
-      const extend = () => this.#send(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1000}`);
-      this.#extensions = setInterval(extend, EXTENSION_MS / 2);
+    } else if (this.#extensionTimer === undefined) {
+      const extend = () => this.#send(`EXTEND_TIMEOUT_USEC=${TIMEOUT_EXTENSION_MS * 1000}`);
+      this.#extensionTimer = setInterval(extend, TIMEOUT_EXTENSION_MS / 2);
       extend();
     }
   }
 
   /** Stops extending the start timeout. */
   stop(): void {
-    clearInterval(this.#extensions);
+    clearInterval(this.#extensionTimer);
   }
 
   #send(state: string): void {
-    this.#sending = this.#sending
+    this.#sendChain = this.#sendChain
       .then(() => notifyServiceManager(state, this.#address))
       .catch((error) => {
         if (!this.#hasFailed) this.#onError(error);

@@ -10,12 +10,12 @@ type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 /**
  * How to detect UTF-16: only by a byte order mark, or also by the zero bytes next to ASCII
- * characters. Messages need the former, since they may contain any bytes.
+ * characters. Input with arbitrary bytes, such as messages, must use "mark".
  */
 export type Utf16Detection = "mark" | "mark-or-zeros";
 
 const GZIP_MAGIC = [0x1f, 0x8b];
-const UTF_8_MARK = [0xef, 0xbb, 0xbf];
+const UTF_8_BOM = [0xef, 0xbb, 0xbf];
 
 /**
  * Decodes a whole text and drops its byte order mark.
@@ -57,7 +57,7 @@ export class Transcoder {
   /** Converts a chunk. The result may share memory with `bytes`. */
   push(bytes: Uint8Array): Uint8Array {
     if (this.#head === null) return this.#convert(bytes);
-    const head = join([this.#head, bytes]);
+    const head = concatChunks([this.#head, bytes]);
     const encoding = detectEncoding(head, this.#detection);
     if (encoding === null) {
       this.#head = head;
@@ -65,7 +65,7 @@ export class Transcoder {
     }
     this.#head = null;
     if (encoding !== "utf-8") this.#decoder = new TextDecoder(encoding);
-    return this.#convert(startsWith(head, UTF_8_MARK) ? head.subarray(3) : head);
+    return this.#convert(startsWith(head, UTF_8_BOM) ? head.subarray(3) : head);
   }
 
   /** Flushes the remaining bytes. */
@@ -98,40 +98,40 @@ function detectEncoding(head: Uint8Array, detection: Utf16Detection): Encoding |
 /** Decompresses gzip data, including concatenated members. Other data passes through. */
 async function* gunzipIfNeeded(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const chunks = source[Symbol.asyncIterator]();
-  const first: Uint8Array[] = [];
+  const firstChunks: Uint8Array[] = [];
   let length = 0;
   while (length < GZIP_MAGIC.length) {
     const { done, value } = await chunks.next();
     if (done) break;
-    first.push(value);
+    firstChunks.push(value);
     length += value.length;
   }
-  const head = join(first);
-  async function* all() {
+  const head = concatChunks(firstChunks);
+  async function* allChunks() {
     yield head;
     yield* { [Symbol.asyncIterator]: () => chunks };
   }
-  if (!startsWith(head, GZIP_MAGIC)) return yield* all();
+  if (!startsWith(head, GZIP_MAGIC)) return yield* allChunks();
   // `DecompressionStream` fails on concatenated gzip members.
   const [{ createGunzip }, { pipeline, Readable }] = await Promise.all([
     import("node:zlib"),
     import("node:stream"),
   ]);
   const gunzip = createGunzip();
-  pipeline(Readable.from(all()), gunzip, () => {}); // The reader of `gunzip` gets its errors.
+  pipeline(Readable.from(allChunks()), gunzip, () => {}); // The reader of `gunzip` gets its errors.
   yield* gunzip;
 }
 
-function startsWith(bytes: Uint8Array, start: readonly number[]): boolean {
-  return start.every((byte, i) => bytes[i] === byte);
+function startsWith(bytes: Uint8Array, prefix: readonly number[]): boolean {
+  return prefix.every((byte, i) => bytes[i] === byte);
 }
 
-function join(chunks: readonly Uint8Array[]): Uint8Array {
+function concatChunks(chunks: readonly Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
-  let at = 0;
+  let offset = 0;
   for (const chunk of chunks) {
-    joined.set(chunk, at);
-    at += chunk.length;
+    joined.set(chunk, offset);
+    offset += chunk.length;
   }
   return joined;
 }

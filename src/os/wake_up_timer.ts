@@ -13,7 +13,7 @@ import type { Millis } from "../base/process.ts";
 export class WakeUpTimer {
   readonly #onWake: () => void;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #at: Millis = Infinity;
+  #dueAt: Millis = Infinity;
 
   constructor(onWake: () => void) {
     this.#onWake = onWake;
@@ -21,29 +21,29 @@ export class WakeUpTimer {
 
   /** When it fires; Infinity if not set, -Infinity if stopped. */
   get at(): Millis {
-    return this.#at;
+    return this.#dueAt;
   }
 
   /** Makes the timer fire no later than `at`. Both times must come from the same clock. */
   set(at: Millis, now: Millis): void {
-    if (at >= this.#at) return;
+    if (at >= this.#dueAt) return;
     clearTimeout(this.#timer);
-    this.#at = at;
+    this.#dueAt = at;
     this.#timer = setTimeout(this.#onTimeout, Math.max(0, at - now));
   }
 
   /** Stops the timer permanently. */
   stop(): void {
     clearTimeout(this.#timer);
-    this.#at = -Infinity;
+    this.#dueAt = -Infinity;
   }
 
   readonly #onTimeout = (): void => {
-    this.#at = Infinity;
+    this.#dueAt = Infinity;
     setImmediate(this.#wake);
   };
 
   readonly #wake = (): void => {
-    if (this.#at !== -Infinity) this.#onWake();
+    if (this.#dueAt !== -Infinity) this.#onWake();
   };
 }

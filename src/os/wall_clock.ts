@@ -27,7 +27,7 @@ export interface MachineClocks {
   exact(): Millis;
 }
 
-const MACHINE: MachineClocks = {
+const SYSTEM_CLOCKS: MachineClocks = {
   steady: () => performance.now(),
   millis: () => Date.now(),
   exact: () => Number(Temporal.Now.instant().epochNanoseconds) / 1e6,
@@ -37,19 +37,19 @@ const MACHINE: MachineClocks = {
  * How often to compare the clocks exactly. Where the system slews only one of them (macOS,
  * Windows), they drift apart by less than 0.5 ms in that time.
  */
-const COMPARE_MS: Millis = 1000;
+const RESYNC_INTERVAL_MS: Millis = 1000;
 
-/** `millis` may deviate by this much before an exact comparison is triggered. */
-const COARSE_MS: Millis = 2;
+/** The coarse clock may deviate by this much before an exact comparison is triggered. */
+const COARSE_TOLERANCE_MS: Millis = 2;
 
 /** Smaller corrections don't count as jumps. */
-const JUMP_MS: Millis = 10;
+const MIN_JUMP_MS: Millis = 10;
 
 /**
  * Corrections below this fraction of the time since the last comparison count as drift, not as
  * jumps.
  */
-const DRIFT = 0.001;
+const MAX_DRIFT_RATE = 0.001;
 
 /**
  * After the system clock is set back, this clock runs a tenth slower until the system clock has
@@ -60,30 +60,30 @@ const SLOWDOWN = 0.1;
 
 /** A slow comparison is inexact, so it is repeated, up to this many times. */
 const MAX_COMPARISONS = 10;
-const QUICK_MS: Millis = 0.002;
+const TARGET_UNCERTAINTY_MS: Millis = 0.002;
 
 /**
  * A clock that starts at the system time. Clocks in different processes of one machine agree to
  * within microseconds, unless the system clock was set back between their starts.
  */
 export class WallClock {
-  readonly #machine: MachineClocks;
+  readonly #clocks: MachineClocks;
   /** The system time minus the monotonic time. */
-  #offset: Millis;
-  /** How far this clock is ahead of the system clock, after that was set back. */
-  #lead: Millis = 0;
+  #offsetMs: Millis;
+  /** How far this clock is ahead of the system clock, after the system clock was set back. */
+  #leadMs: Millis = 0;
   /** The monotonic time of the last reading. */
   #readAt: Millis;
   /** The last reading. Rounding in sums of such large numbers must not make the clock go back. */
   #lastReading: Millis = 0;
   #comparedAt: Millis;
-  #aheadMs: Millis = 0;
-  #backMs: Millis = 0;
+  #forwardJumpsMs: Millis = 0;
+  #backwardJumpsMs: Millis = 0;
 
-  constructor(machine: MachineClocks = MACHINE) {
-    this.#machine = machine;
-    this.#offset = this.#compare().offset;
-    this.#readAt = this.#comparedAt = machine.steady();
+  constructor(clocks: MachineClocks = SYSTEM_CLOCKS) {
+    this.#clocks = clocks;
+    this.#offsetMs = this.#measureOffset().offset;
+    this.#readAt = this.#comparedAt = clocks.steady();
   }
 
   /**
@@ -92,61 +92,61 @@ export class WallClock {
    * must count a jump as elapsed time, and a node that granted a lease must not.
    */
   get aheadMs(): Millis {
-    return this.#aheadMs;
+    return this.#forwardJumpsMs;
   }
 
   /** The total of the system clock's backward jumps since construction. */
   get backMs(): Millis {
-    return this.#backMs;
+    return this.#backwardJumpsMs;
   }
 
   /** Milliseconds since the epoch, with fractions. */
   now(): Millis {
-    return this.at(this.#machine.steady());
+    return this.at(this.#clocks.steady());
   }
 
   /** Like {@linkcode now}, for callers that have just read `performance.now()`. */
-  at(steady: Millis): Millis {
-    const readAt = Math.max(steady, this.#readAt);
+  at(monotonicMs: Millis): Millis {
+    const readAt = Math.max(monotonicMs, this.#readAt);
     if (
-      readAt - this.#comparedAt >= COMPARE_MS ||
-      Math.abs(this.#machine.millis() - this.#offset - readAt) > COARSE_MS
+      readAt - this.#comparedAt >= RESYNC_INTERVAL_MS ||
+      Math.abs(this.#clocks.millis() - this.#offsetMs - readAt) > COARSE_TOLERANCE_MS
     ) this.#resync();
-    if (this.#lead > 0) {
-      this.#lead = Math.max(0, this.#lead - (readAt - this.#readAt) * SLOWDOWN);
+    if (this.#leadMs > 0) {
+      this.#leadMs = Math.max(0, this.#leadMs - (readAt - this.#readAt) * SLOWDOWN);
     }
     this.#readAt = readAt;
-    return this.#lastReading = Math.max(this.#lastReading, this.#offset + readAt + this.#lead);
+    return this.#lastReading = Math.max(this.#lastReading, this.#offsetMs + readAt + this.#leadMs);
   }
 
   #resync(): void {
-    const { offset, uncertainty } = this.#compare();
-    const comparedAt = this.#machine.steady();
-    const sinceMs = comparedAt - this.#comparedAt;
+    const { offset, uncertainty } = this.#measureOffset();
+    const comparedAt = this.#clocks.steady();
+    const elapsedMs = comparedAt - this.#comparedAt;
     this.#comparedAt = comparedAt;
-    const jumpMs = offset - this.#offset;
+    const jumpMs = offset - this.#offsetMs;
     if (Math.abs(jumpMs) <= uncertainty) return;
-    this.#offset = offset;
-    this.#lead = Math.max(0, this.#lead - jumpMs);
-    if (Math.abs(jumpMs) < JUMP_MS + sinceMs * DRIFT) return;
-    if (jumpMs > 0) this.#aheadMs += jumpMs;
-    else this.#backMs -= jumpMs;
+    this.#offsetMs = offset;
+    this.#leadMs = Math.max(0, this.#leadMs - jumpMs);
+    if (Math.abs(jumpMs) < MIN_JUMP_MS + elapsedMs * MAX_DRIFT_RATE) return;
+    if (jumpMs > 0) this.#forwardJumpsMs += jumpMs;
+    else this.#backwardJumpsMs -= jumpMs;
   }
 
   /**
    * Measures the offset several times and keeps the quickest, because the process may be preempted
    * during a measurement.
    */
-  #compare(): { readonly offset: Millis; readonly uncertainty: Millis } {
+  #measureOffset(): { readonly offset: Millis; readonly uncertainty: Millis } {
     let offset = 0;
     let uncertainty = Infinity;
-    for (let i = 0; i < MAX_COMPARISONS && uncertainty > QUICK_MS; i++) {
-      const before = this.#machine.steady();
-      const exact = this.#machine.exact();
-      const tookMs = this.#machine.steady() - before;
-      if (tookMs < uncertainty) {
-        uncertainty = tookMs;
-        offset = exact - before - tookMs / 2;
+    for (let i = 0; i < MAX_COMPARISONS && uncertainty > TARGET_UNCERTAINTY_MS; i++) {
+      const before = this.#clocks.steady();
+      const exact = this.#clocks.exact();
+      const durationMs = this.#clocks.steady() - before;
+      if (durationMs < uncertainty) {
+        uncertainty = durationMs;
+        offset = exact - before - durationMs / 2;
       }
     }
     return { offset, uncertainty };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { readHiddenLine } from "../../src/cli/terminal/hidden_line.ts";
+import { readHiddenLine } from "../../src/cli/secret_command.ts";
 import { parseSecret } from "../../src/codec/encryption/secret.ts";
 import { ioTest } from "../permissions.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";

@@ -140,8 +140,8 @@ Deno.test("a value cut off anywhere is refused", () => {
 });
 
 Deno.test("trailing bytes after the value are rejected", () => {
-  assert.throws(() => decode("c0 c0"), /the value ends here, but 2 bytes came/);
-  assert.throws(() => decode("81 a161 01 00"), /the value ends here/);
+  assert.throws(() => decode("c0 c0"), /unexpected trailing bytes \(2 bytes in total\)/);
+  assert.throws(() => decode("81 a161 01 00"), /unexpected trailing bytes/);
 });
 
 Deno.test("an impossible count or length is rejected before it costs memory", () => {

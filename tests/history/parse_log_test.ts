@@ -114,13 +114,13 @@ const UNREADABLE: [line: string, reason: string][] = [
   ['{"event":"","process":0,"sender":0,"seq":1}', '"event" is empty'],
   [
     '{"a":1,"b":1,"c":1,"d":1,"sender":0,"seq":1}',
-    '"event" is missing; there are only "a", "b", "c", "d", "sender", "seq"',
+    '"event" is missing (fields found: "a", "b", "c", "d", "sender", "seq")',
   ],
   [
     '{"event":"deliver","pid":0,"from":1}',
-    '"sender" is missing; there are only "event", "pid", "from"',
+    '"sender" is missing (fields found: "event", "pid", "from")',
   ],
-  [`{${DELIVER},"sender":1}`, '"seq" is missing; there are only "event", "process", "sender"'],
+  [`{${DELIVER},"sender":1}`, '"seq" is missing (fields found: "event", "process", "sender")'],
   [`{${DELIVER},"sender":1,"seq":-1}`, '"seq" is -1, not a whole number from 0 to 4294967295'],
   [`{${DELIVER},"sender":1,"seq":1.5}`, '"seq" is 1.5, not a whole number from 0 to 4294967295'],
   [`{${DELIVER},"sender":1,"seq":"b"}`, '"seq" is "b", not a whole number from 0 to 4294967295'],

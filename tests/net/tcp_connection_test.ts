@@ -131,7 +131,11 @@ ioTest(
       ["oversize", Uint8Array.of(0, 0, 1, 1), /^malformed: A frame announces 257 bytes/],
       ["http", new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n"), /announces 1195725856 bytes/],
       ["not msgpack", Uint8Array.of(0, 0, 0, 1, 0xc1), /^malformed: Byte 0: 0xc1 is never used$/],
-      ["two values", Uint8Array.of(0, 0, 0, 2, 1, 1), /^malformed: Byte 1: the value ends here/],
+      [
+        "two values",
+        Uint8Array.of(0, 0, 0, 2, 1, 1),
+        /^malformed: Byte 1: unexpected trailing bytes/,
+      ],
       ["an extension", Uint8Array.of(0, 0, 0, 3, 0xd4, 0x72, 0x40), /extension types are refused/],
     ];
     for (const [name, bytes, reason] of cases) {

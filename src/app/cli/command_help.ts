@@ -24,29 +24,29 @@ export function commandHelp(
   layout: HelpLayout,
 ): string {
   const maxWidth = pageWidth(layout);
-  const subcommands = Object.keys(table).filter((other) => other.startsWith(`${name} `));
+  const subcommands = Object.keys(table).filter((candidate) => candidate.startsWith(`${name} `));
   return joinBlocks([
     usageLines(command.usage, layout),
     ...command.description.map((paragraph) => formatMessage([text(paragraph)], { maxWidth })),
     subcommands.length > 0 ? commandList(subcommands, table, layout) : "",
-    optionList(command, maxWidth, layout),
+    formatOptionList(command, maxWidth, layout),
     [heading("Examples", layout), ...exampleLines(command.examples, layout)].join("\n"),
     seeAlso(relatedTopics(name).map((topic) => `mpcomm help ${topic}`), layout),
   ]);
 }
 
-function optionList({ parser }: Command, maxWidth: number, { colors }: HelpLayout): string {
+function formatOptionList({ parser }: Command, maxWidth: number, { colors }: HelpLayout): string {
   const sections = getDocPage(parser)?.sections ?? [];
   return formatDocPage("mpcomm", { sections }, {
     colors,
     maxWidth,
     termWidth: "auto",
     showDefault: { prefix: " (default: ", suffix: ")" },
-    sectionOrder: outputLast,
+    sectionOrder: compareSections,
   });
 }
 
 /** Sorts the options that all commands share after the command's own. */
-function outputLast(a: DocSection, b: DocSection): number {
+function compareSections(a: DocSection, b: DocSection): number {
   return Number(a.title === "Output") - Number(b.title === "Output");
 }

@@ -23,10 +23,10 @@ const SHELLS: ReadonlyMap<string, ShellCompletion> = new Map([
  * The completion script passes this argument before the words to complete. Users are unlikely to
  * type it by accident.
  */
-const NEXT = "next";
+const SUGGEST_MARKER = "next";
 
 /** A parser that offers no completions. */
-const NOTHING = object({});
+const EMPTY_PARSER = object({});
 
 const parser = merge(
   object("Arguments", {
@@ -51,8 +51,8 @@ const parser = merge(
 );
 
 /**
- * The options of `mpcomm completion`. The script passes {@linkcode NEXT} and the words before the
- * cursor.
+ * The options of `mpcomm completion`. The script passes {@linkcode SUGGEST_MARKER} and the words
+ * before the cursor.
  */
 export type CompletionOptions = InferValue<typeof parser>;
 
@@ -76,8 +76,8 @@ export const command: Command<CompletionOptions> = {
     "completion fish": "in config.fish: mpcomm completion fish | source",
   },
   check({ words: [marker, firstWord] }) {
-    const stray = marker !== undefined && (marker !== NEXT || firstWord === undefined);
-    if (stray) throw new UsageError(`unexpected argument ${quote(marker)}`);
+    const isStray = marker !== undefined && (marker !== SUGGEST_MARKER || firstWord === undefined);
+    if (isStray) throw new UsageError(`unexpected argument ${quote(marker)}`);
   },
   async run(options, terminal, table) {
     const shell = SHELLS.get(options.shell);
@@ -92,7 +92,12 @@ export const command: Command<CompletionOptions> = {
       return 0;
     }
     // `--` keeps the words to complete from being parsed as options of this command.
-    const script = shell.generateScript("mpcomm", ["completion", options.shell, NEXT, "--"]);
+    const script = shell.generateScript("mpcomm", [
+      "completion",
+      options.shell,
+      SUGGEST_MARKER,
+      "--",
+    ]);
     terminal.event({ event: "completion", shell: options.shell, script });
     if (!terminal.json) terminal.write(`${script}\n`);
     return 0;
@@ -104,9 +109,9 @@ export async function suggestNext(
   words: readonly string[],
   table: CommandTable,
 ): Promise<readonly Suggestion[]> {
-  const [first = "", ...others] = words;
-  if (others.length > 0 && !Object.hasOwn(table, first)) return [];
-  return suggest(await programParser(table, words), [first, ...others]);
+  const [first = "", ...laterWords] = words;
+  if (laterWords.length > 0 && !Object.hasOwn(table, first)) return [];
+  return suggest(await programParser(table, words), [first, ...laterWords]);
 }
 
 type AnyParser = Parser<"sync", unknown, unknown>;
@@ -121,7 +126,7 @@ async function programParser(table: CommandTable, words: readonly string[]): Pro
     Object.entries(table).filter(([name]) => !name.includes(" ")).map(async ([name, entry]) => {
       const children = findSubcommands(name, table);
       const argsParser = name !== first || words.length < 2
-        ? NOTHING
+        ? EMPTY_PARSER
         : name === "help"
         ? helpParser(table)
         : await commandParser(entry, children, words.length > 2 ? second : undefined);
@@ -135,13 +140,13 @@ async function programParser(table: CommandTable, words: readonly string[]): Pro
 async function commandParser(
   { load }: CommandEntry,
   children: CommandTable,
-  chosen: string | undefined,
+  chosenSubcommand: string | undefined,
 ): Promise<AnyParser> {
   const parsers = await Promise.all(
     Object.entries(children).map(async ([word, entry]) =>
       describedCommand(
         word,
-        word === chosen ? (await entry.load()).command.parser : NOTHING,
+        word === chosenSubcommand ? (await entry.load()).command.parser : EMPTY_PARSER,
         entry.brief,
       )
     ),
@@ -154,12 +159,12 @@ async function commandParser(
  */
 function helpParser(table: CommandTable): AnyParser {
   const topics = Object.entries(TOPICS)
-    .map(([name, { brief }]) => describedCommand(name, NOTHING, brief));
+    .map(([name, { brief }]) => describedCommand(name, EMPTY_PARSER, brief));
   const commands = Object.entries(table).filter(([name]) => !name.includes(" "))
     .map(([name, { brief }]) => {
       const children = Object.entries(findSubcommands(name, table))
-        .map(([word, entry]) => describedCommand(word, NOTHING, entry.brief));
-      return describedCommand(name, anyOf([...children, NOTHING]), brief);
+        .map(([word, entry]) => describedCommand(word, EMPTY_PARSER, entry.brief));
+      return describedCommand(name, anyOf([...children, EMPTY_PARSER]), brief);
     });
   return anyOf([...topics, ...commands]);
 }
@@ -178,7 +183,7 @@ function describedCommand(name: string, argsParser: AnyParser, brief: string): A
 
 /** Like `or`, for any number of parsers of any type. */
 function anyOf(parsers: readonly AnyParser[]): AnyParser {
-  return parsers.reduceRight((others, parser) => or(parser, others));
+  return parsers.reduceRight((alternatives, parser) => or(parser, alternatives));
 }
 
 function parseShell(name: string): string {

@@ -52,8 +52,8 @@ async function loadPage(
   const entry = findTopic(topic);
   if (entry !== undefined) {
     const { topicHelp } = await import("./topic_help.ts");
-    const loaded = await entry.load();
-    return (layout) => topicHelp(loaded, entry.commands, layout);
+    const topicContent = await entry.load();
+    return (layout) => topicHelp(topicContent, entry.commands, layout);
   }
   const hint = didYouMean(topic, [...Object.keys(TOPICS), ...Object.keys(table)]);
   throw new UsageError(`unknown command or topic ${quote(topic)}${hint || " (see 'mpcomm help')"}`);

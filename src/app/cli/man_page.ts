@@ -26,11 +26,11 @@ import {
 } from "./roff.ts";
 import { relatedTopics, type TopicEntry, TOPICS } from "./topics.ts";
 
-/** A wider term gets a line to itself. */
-const TERM_COLUMNS_MAX = 19;
+/** A term that is wider than this gets a line to itself. */
+const MAX_TERM_COLUMNS = 19;
 
 /** The title of the section with the options common to all commands. */
-const OUTPUT = "Output";
+const OUTPUT_SECTION_TITLE = "Output";
 
 /** Environment variables that a user may set or read. */
 export const VARIABLES: readonly Item[] = [
@@ -114,7 +114,7 @@ const FILES: readonly Item[] = [
 /** The build that the page describes. */
 export interface BuildInfo {
   readonly version: string;
-  /** The commit date in ISO 8601, or empty if unknown. */
+  /** In ISO 8601, or empty if unknown. */
   readonly day: string;
 }
 
@@ -123,7 +123,7 @@ export async function manPage(
   commands: CommandTable,
   { version, day }: BuildInfo,
 ): Promise<string> {
-  const loaded = await Promise.all(
+  const loadedCommands = await Promise.all(
     Object.entries(commands).map(async ([name, { load }]) => ({
       name,
       command: (await load()).command,
@@ -138,8 +138,8 @@ export async function manPage(
     }),
     ...overview(commands),
     section("Commands"),
-    ...loaded.flatMap(({ name, command }) => commandParts(name, command)),
-    ...commonOptions(loaded[0]?.command),
+    ...loadedCommands.flatMap(({ name, command }) => commandParts(name, command)),
+    ...commonOptions(loadedCommands[0]?.command),
     ...(await Promise.all(
       Object.entries(TOPICS).map(([name, entry]) => topicParts(name, entry)),
     )).flat(),
@@ -184,7 +184,9 @@ function commandParts(name: string, command: Command): readonly string[] {
     subsection(`mpcomm ${name}`),
     rawParagraph(command.usage.map((line) => synopsis(`mpcomm ${line}`))),
     ...command.description.map(paragraph),
-    ...optionSections(command).filter(({ title }) => title !== OUTPUT).flatMap(optionParts),
+    ...optionSections(command).filter(({ title }) => title !== OUTPUT_SECTION_TITLE).flatMap(
+      optionParts,
+    ),
     rawParagraph([`${bold("Examples")}:`]),
     exampleLines(command.examples),
     ...(topics.length === 0 ? [] : [paragraph(`See also the topics below: ${topics.join(", ")}.`)]),
@@ -203,23 +205,25 @@ function optionParts({ title, entries }: DocSection): readonly string[] {
 
 /** Formats an option and its description. Returns null for a hidden option. */
 function optionPart({ term, description, default: fallback }: DocEntry): string | null {
-  const shown = formatUsageTerm(term, { optionsSeparator: ", ", context: "doc" }).trim();
-  if (shown === "") return null;
+  const termText = formatUsageTerm(term, { optionsSeparator: ", ", context: "doc" }).trim();
+  if (termText === "") return null;
   const text = formatMessage(description ?? [], { quotes: false });
   const defaultNote = fallback === undefined
     ? ""
     : ` (default: ${formatMessage(fallback, { quotes: false })})`;
-  return tagged(synopsis(shown), `${text}${defaultNote}.`);
+  return tagged(synopsis(termText), `${text}${defaultNote}.`);
 }
 
 function commonOptions(command: Command | undefined): readonly string[] {
-  const common = command === undefined
+  const commonSections = command === undefined
     ? []
-    : optionSections(command).filter(({ title }) => title === OUTPUT);
+    : optionSections(command).filter(({ title }) => title === OUTPUT_SECTION_TITLE);
   return [
     section("Common options"),
     paragraph("All commands have these options:"),
-    ...common.flatMap(({ entries }) => entries.map(optionPart)).filter((part) => part !== null),
+    ...commonSections.flatMap(({ entries }) => entries.map(optionPart)).filter((part) =>
+      part !== null
+    ),
   ];
 }
 
@@ -264,7 +268,7 @@ function listSection(title: string, items: readonly Item[]): readonly string[] {
 }
 
 function itemParts(items: readonly Item[]): readonly string[] {
-  const longest = Math.max(...items.map(([term]) => term.length));
-  const columns = Math.min(longest, TERM_COLUMNS_MAX) + 2;
+  const longestTermLength = Math.max(...items.map(([term]) => term.length));
+  const columns = Math.min(longestTermLength, MAX_TERM_COLUMNS) + 2;
   return items.map(([term, text]) => tagged(bold(term), text, columns));
 }

@@ -15,7 +15,7 @@ import { versionLine } from "../../cli/version.ts";
 import { findInvalidArgument } from "../../os/process_bytes.ts";
 import { exitWith } from "./start_up.ts";
 
-const HELP = ["-h", "--help"];
+const HELP_OPTIONS = ["-h", "--help"];
 const OUTPUT_OPTIONS = ["--json", "--quiet", "--no-color"];
 
 /** How long a stopped or failed command waits for a stalled reader of its output. */
@@ -51,11 +51,13 @@ export async function runToExit(table: CommandTable, args: readonly string[]): P
   });
   // Deno replaces invalid UTF-8, so such an argument would name a different file or reach a child
   // process altered.
-  const changed = findInvalidArgument();
-  if (changed !== undefined) await fail(new UsageError(`${quote(changed)} isn't valid UTF-8`));
+  const invalidArgument = findInvalidArgument();
+  if (invalidArgument !== undefined) {
+    await fail(new UsageError(`${quote(invalidArgument)} isn't valid UTF-8`));
+  }
   const code = await runProgram(table, args);
-  // Deno writes its code cache in the first turn of the event loop. Without that turn, `--help`
-  // would recompile the whole program on every start and take twice as long.
+  // Deno writes its code cache in the first iteration of the event loop. If the process exited
+  // before that, `--help` would recompile the whole program on every start and take twice as long.
   await new Promise((resolve) => setTimeout(resolve, 0));
   Deno.exit(code);
 }
@@ -71,10 +73,10 @@ export async function runProgram(
   argv: readonly string[],
   streams?: Streams,
 ): Promise<number> {
-  const named = findCommand(table, argv);
+  const namedCommand = findCommand(table, argv);
   const title = Deno.env.get(TITLE_VARIABLE) ??
-    (named === undefined ? "mpcomm" : `mpcomm ${named.name}`);
-  const color = !Deno.noColor && !ownArgs(argv).includes("--no-color");
+    (namedCommand === undefined ? "mpcomm" : `mpcomm ${namedCommand.name}`);
+  const color = !Deno.noColor && !argsBeforeSeparator(argv).includes("--no-color");
   const logFormat = findLogFormat(argv);
   const terminalOptions: TerminalOptions = {
     command: title,
@@ -84,10 +86,10 @@ export async function runProgram(
   };
   try {
     const args = await rewriteHelpCommand(table, argv);
-    const found = findCommand(table, args);
-    const code = found === undefined
+    const foundCommand = findCommand(table, args);
+    const code = foundCommand === undefined
       ? await runWithoutCommand(table, args, terminalOptions)
-      : await runCommand(table, found, terminalOptions);
+      : await runCommand(table, foundCommand, terminalOptions);
     return await drainOutput(code, code > 128 ? DRAIN_TIMEOUT_MS : Infinity, streams);
   } catch (error) {
     return await drainOutput(reportError(error, terminalOptions), DRAIN_TIMEOUT_MS, streams);
@@ -124,15 +126,19 @@ async function rewriteHelpCommand(
   table: CommandTable,
   argv: readonly string[],
 ): Promise<readonly string[]> {
-  const [first, ...others] = argv;
-  const help = Object.hasOwn(table, "help") && first === "help" ? table["help"] : undefined;
-  const found = help && findCommand(table, others);
-  if (help === undefined || found === undefined) return argv;
-  // With a command as the topic, only output options may follow.
+  const [first, ...laterArgs] = argv;
+  const helpEntry = Object.hasOwn(table, "help") && first === "help" ? table["help"] : undefined;
+  const foundCommand = helpEntry && findCommand(table, laterArgs);
+  if (helpEntry === undefined || foundCommand === undefined) return argv;
+  // Reject anything but output options after `help COMMAND`.
   const { parseOptions } = await import("../../cli/parse_options.ts");
-  const { command } = await help.load();
-  parseOptions(command, [found.name, ...found.args], subcommandNames(table, found.name));
-  return [...others, "--help"];
+  const { command } = await helpEntry.load();
+  parseOptions(
+    command,
+    [foundCommand.name, ...foundCommand.args],
+    subcommandNames(table, foundCommand.name),
+  );
+  return [...laterArgs, "--help"];
 }
 
 interface FoundCommand {
@@ -143,10 +149,10 @@ interface FoundCommand {
 
 /** Finds the command named by the first one or two arguments. The longer name wins. */
 function findCommand(table: CommandTable, args: readonly string[]): FoundCommand | undefined {
-  for (const count of [2, 1]) {
-    const name = args.slice(0, count).join(" ");
+  for (const wordCount of [2, 1]) {
+    const name = args.slice(0, wordCount).join(" ");
     const entry = Object.hasOwn(table, name) ? table[name] : undefined;
-    if (entry !== undefined) return { name, entry, args: args.slice(count) };
+    if (entry !== undefined) return { name, entry, args: args.slice(wordCount) };
   }
   return undefined;
 }
@@ -160,7 +166,7 @@ async function runCommand(
   if (asksForHelp(args)) {
     const { commandHelp } = await import("./command_help.ts");
     printHelp(
-      helpTerminal(terminalOptions, args),
+      createHelpTerminal(terminalOptions, args),
       (layout) => commandHelp(name, table, command, layout),
     );
     return EXIT_SUCCESS;
@@ -188,9 +194,9 @@ async function runWithoutCommand(
   if (arg === undefined) {
     throw new UsageError("no command: start with 'mpcomm lab', or see 'mpcomm --help'");
   }
-  if (HELP.includes(arg)) {
+  if (HELP_OPTIONS.includes(arg)) {
     const { programHelp } = await import("./program_help.ts");
-    printHelp(helpTerminal(terminalOptions, args), (layout) => programHelp(table, layout));
+    printHelp(createHelpTerminal(terminalOptions, args), (layout) => programHelp(table, layout));
     return EXIT_SUCCESS;
   }
   if (arg === "--version") {
@@ -211,8 +217,8 @@ async function runWithoutCommand(
 
 /** Returns the second words of a command's subcommands. */
 function subcommandNames(table: CommandTable, name: string): string[] {
-  return Object.keys(table).filter((other) => other.startsWith(`${name} `))
-    .map((other) => other.slice(name.length + 1));
+  return Object.keys(table).filter((candidate) => candidate.startsWith(`${name} `))
+    .map((candidate) => candidate.slice(name.length + 1));
 }
 
 /**
@@ -220,12 +226,12 @@ function subcommandNames(table: CommandTable, name: string): string[] {
  * not.
  */
 function asksForHelp(args: readonly string[]): boolean {
-  return ownArgs(args).some((arg) => HELP.includes(arg));
+  return argsBeforeSeparator(args).some((arg) => HELP_OPTIONS.includes(arg));
 }
 
 /** Creates the terminal for help. `--json` is honoured although the options aren't parsed. */
-function helpTerminal(terminalOptions: TerminalOptions, args: readonly string[]): Terminal {
-  return new Terminal({ ...terminalOptions, json: ownArgs(args).includes("--json") });
+function createHelpTerminal(terminalOptions: TerminalOptions, args: readonly string[]): Terminal {
+  return new Terminal({ ...terminalOptions, json: argsBeforeSeparator(args).includes("--json") });
 }
 
 /**
@@ -233,14 +239,14 @@ function helpTerminal(terminalOptions: TerminalOptions, args: readonly string[])
  * too.
  */
 function findLogFormat(args: readonly string[]): LogFormat {
-  const isJson = ownArgs(args).some((arg, i, all) =>
-    arg === "--log-format=json" || arg === "--log-format" && all[i + 1] === "json"
+  const isJson = argsBeforeSeparator(args).some((arg, i, allArgs) =>
+    arg === "--log-format=json" || arg === "--log-format" && allArgs[i + 1] === "json"
   );
   return isJson ? "json" : "text";
 }
 
 /** Returns the arguments before `--`. The rest belong to a child command. */
-function ownArgs(args: readonly string[]): readonly string[] {
+function argsBeforeSeparator(args: readonly string[]): readonly string[] {
   const end = args.indexOf("--");
   return args.slice(0, end < 0 ? args.length : end);
 }

@@ -17,7 +17,7 @@ export function programHelp(table: CommandTable, layout: HelpLayout): string {
     "Run, compare and check group-communication protocols. Start with: mpcomm lab",
     usageLines(["COMMAND [OPTIONS]", "COMMAND --help", "help TOPIC"], layout),
     commandList(Object.keys(table), table, layout),
-    topicList(layout),
+    formatTopicList(layout),
     [
       heading("Options", layout),
       "  -h, --help  Print this help; after a command, that command's help",
@@ -30,11 +30,11 @@ export function programHelp(table: CommandTable, layout: HelpLayout): string {
   ]);
 }
 
-function topicList(layout: HelpLayout): string {
+function formatTopicList(layout: HelpLayout): string {
   const names = Object.keys(TOPICS);
-  const column = Math.max(...names.map((name) => name.length));
+  const nameWidth = Math.max(...names.map((name) => name.length));
   return [
     heading("Topics", layout),
-    ...names.map((name) => `  ${name.padEnd(column)}  ${TOPICS[name]?.brief}`),
+    ...names.map((name) => `  ${name.padEnd(nameWidth)}  ${TOPICS[name]?.brief}`),
   ].join("\n");
 }

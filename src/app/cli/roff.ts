@@ -7,7 +7,7 @@
 
 import { wrapWords } from "../../cli/terminal/text_layout.ts";
 
-/** The source is wrapped so that it stays readable. */
+/** The roff source is wrapped at this width so that it stays readable. */
 const SOURCE_COLUMNS = 78;
 
 /** Characters that formatters interpret, or replace with typographic ones. */
@@ -33,13 +33,13 @@ export function escapeRoff(text: string): string {
 }
 
 /** Escapes a whole line of text: a leading dot would be a request. */
-function textLine(text: string): string {
+function escapeLine(text: string): string {
   const escaped = escapeRoff(text);
   return /^[.\s]|^$/.test(escaped) ? `\\&${escaped}` : escaped;
 }
 
-function fillText(text: string): string {
-  return wrapWords(text, 0, SOURCE_COLUMNS).split("\n").map((line) => textLine(line.trim()))
+function wrapText(text: string): string {
+  return wrapWords(text, 0, SOURCE_COLUMNS).split("\n").map((line) => escapeLine(line.trim()))
     .join("\n");
 }
 
@@ -49,17 +49,17 @@ export function bold(text: string): string {
 
 /** Formats a command line or a part of one, with literals in bold and placeholders in italics. */
 export function synopsis(text: string): string {
-  const parts = /(?<typed>--?[a-z][a-z-]*|[a-z]+)|(?<meant>[A-Z][A-Z_]*)|(?<other>[^A-Za-z-]+|-)/g;
-  return [...text.matchAll(parts)].map(({ groups }) => {
-    if (groups?.["typed"] !== undefined) return bold(groups["typed"]);
-    if (groups?.["meant"] !== undefined) return `\\fI${groups["meant"]}\\fR`;
+  const tokenPattern =
+    /(?<literal>--?[a-z][a-z-]*|[a-z]+)|(?<placeholder>[A-Z][A-Z_]*)|(?<other>[^A-Za-z-]+|-)/g;
+  return [...text.matchAll(tokenPattern)].map(({ groups }) => {
+    if (groups?.["literal"] !== undefined) return bold(groups["literal"]);
+    if (groups?.["placeholder"] !== undefined) return `\\fI${groups["placeholder"]}\\fR`;
     return escapeRoff(groups?.["other"] ?? "");
   }).join("");
 }
 
 /**
- * Joins the parts of a page. A title starts a paragraph anyway, and formatters complain about a
- * redundant request after it.
+ * Joins the parts of a page. Drops `.PP` after a title, where formatters warn that it is redundant.
  */
 export function joinParts(parts: readonly string[]): string {
   const isTitle = (part: string | undefined) => /^\.S[HS] /.test(part ?? "");
@@ -90,7 +90,7 @@ export function subsection(title: string): string {
 }
 
 export function paragraph(text: string): string {
-  return `.PP\n${fillText(text)}`;
+  return `.PP\n${wrapText(text)}`;
 }
 
 /** Formats a paragraph of already escaped lines, keeping the line breaks. */
@@ -105,10 +105,10 @@ export function rawParagraph(lines: readonly string[]): string {
  * gets its own line.
  */
 export function tagged(term: string, text: string, columns?: number): string {
-  return `.TP${columns === undefined ? "" : ` ${columns}`}\n${term}\n${fillText(text)}`;
+  return `.TP${columns === undefined ? "" : ` ${columns}`}\n${term}\n${wrapText(text)}`;
 }
 
 /** Formats an indented block whose lines aren't wrapped. */
 export function verbatim(lines: readonly string[]): string {
-  return [".PP", ".RS 4", ".nf", ...lines.map(textLine), ".fi", ".RE"].join("\n");
+  return [".PP", ".RS 4", ".nf", ...lines.map(escapeLine), ".fi", ".RE"].join("\n");
 }

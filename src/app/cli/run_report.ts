@@ -25,7 +25,6 @@ import { runTitle } from "../../report/run_event.ts";
 
 const SHIVIZ_FILE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
 
-/** The options of `mpcomm report`. */
 export interface ReportOptions extends OutputOptions {
   readonly dir: string;
   readonly out: string | undefined;
@@ -36,10 +35,10 @@ export interface ReportOptions extends OutputOptions {
 /** Writes the files and returns the exit code. */
 export async function runReport(options: ReportOptions, terminal: Terminal): Promise<number> {
   const { dir, shiviz } = options;
-  const read = await readAll(options);
+  const loggedRuns = await readLoggedRuns(options);
   const folder = dir.replace(/(?<=.)\/+$/, "");
   const out = options.out ?? (shiviz === undefined ? `${folder}/report.html` : undefined);
-  const folders = read.map(({ directory }) => directory);
+  const folders = loggedRuns.map(({ directory }) => directory);
   if (out !== undefined) {
     await protectLogs(out, "--out", folders);
     await checkOutputFile(out, "--out");
@@ -54,24 +53,24 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   ) {
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }
-  const runs = selectRuns(filterKnownOrders(read, dir, terminal), options);
+  const runs = selectRuns(filterKnownOrders(loggedRuns, dir, terminal), options);
   for (const run of runs) reportSkipped(run, terminal);
-  // The export may reject the logs, so do it before writing anything.
-  const exported = shiviz === undefined ? null : { file: shiviz, ...toShiviz(runs) };
+  // The ShiViz export may reject the logs, so run it before writing anything.
+  const shivizExport = shiviz === undefined ? null : { file: shiviz, ...toShiviz(runs) };
   let isComplete = runs.every(isFullyRead);
   if (out !== undefined) {
-    const checked: CheckedLog[] = [];
+    const checkedLogs: CheckedLog[] = [];
     for (const [i, run] of runs.entries()) {
       terminal.progress(`Checking ${run.order}: ${i + 1} of ${runs.length}`);
       const log = checkLoggedRun(run);
       reportUncheckable(run, runTitle(log.event), terminal);
-      checked.push(log);
+      checkedLogs.push(log);
     }
     terminal.progress("");
-    const data = await loggedReport(checked, terminal, options, () => isComplete = false);
+    const data = await loggedReport(checkedLogs, terminal, options, () => isComplete = false);
     await writeReport(out, data, terminal);
   }
-  if (exported !== null) await writeShiviz(exported, terminal);
+  if (shivizExport !== null) await writeShiviz(shivizExport, terminal);
   if (isComplete) return 0;
   terminal.error("the result is incomplete, because some of the input can't be read or checked");
   return 1;
@@ -85,7 +84,7 @@ function isFullyRead(run: LoggedRun): boolean {
   return !isUnusable(run) && run.damaged.size === 0 && run.unseen === null;
 }
 
-async function readAll({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
+async function readLoggedRuns({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
   try {
     return await readRuns(dir, order);
   } catch (error) {
@@ -97,16 +96,16 @@ function selectRuns(
   runs: readonly LoggedRun[],
   { dir, order }: ReportOptions,
 ): readonly LoggedRun[] {
-  const chosen = order === undefined ? runs : runs.filter((run) => run.order === order);
-  if (chosen.length > 0) return chosen;
+  const selectedRuns = order === undefined ? runs : runs.filter((run) => run.order === order);
+  if (selectedRuns.length > 0) return selectedRuns;
   const orders = runs.map((run) => run.order).join(", ");
   throw new UsageError(`--order: There are no logs of ${order} in ${dir}: there are ${orders}`);
 }
 
-type Shiviz = ReturnType<typeof exportShiviz>;
+type ShivizExport = ReturnType<typeof exportShiviz>;
 
-function toShiviz(runs: readonly LoggedRun[]): Shiviz {
-  const exported = exportShiviz(
+function toShiviz(runs: readonly LoggedRun[]): ShivizExport {
+  const shivizExport = exportShiviz(
     runs.map(({ order, run, latencyOf, notes }) => ({
       title: order,
       run,
@@ -114,12 +113,14 @@ function toShiviz(runs: readonly LoggedRun[]): Shiviz {
       names: notes.names,
     })),
   );
-  if (exported.runs.length === 0) throw new UsageError("--shiviz: There are no events in the logs");
-  return exported;
+  if (shivizExport.runs.length === 0) {
+    throw new UsageError("--shiviz: There are no events in the logs");
+  }
+  return shivizExport;
 }
 
 async function writeShiviz(
-  { file, text, runs: parts }: Shiviz & { readonly file: string },
+  { file, text, runs: parts }: ShivizExport & { readonly file: string },
   terminal: Terminal,
 ): Promise<void> {
   try {
@@ -129,13 +130,15 @@ async function writeShiviz(
   }
   terminal.event({ event: "shiviz", file, runs: parts });
   terminal.print(`For ShiViz: ${file}`);
-  const shortened = parts.filter(({ events, total }) => events < total);
-  for (const { title, events, total } of shortened) {
-    const shown = formatInteger(events);
-    const all = formatInteger(total);
-    terminal.print(`${title}: only the first ${shown} of ${all} events are included.`);
+  const truncatedRuns = parts.filter(({ events, total }) => events < total);
+  for (const { title, events, total } of truncatedRuns) {
+    const includedCount = formatInteger(events);
+    const totalCount = formatInteger(total);
+    terminal.print(
+      `${title}: only the first ${includedCount} of ${totalCount} events are included.`,
+    );
   }
-  if (shortened.length > 0 && parts.length > 1) {
+  if (truncatedRuns.length > 0 && parts.length > 1) {
     terminal.print("Use --order to include only one run, and more of its events.");
   }
 }

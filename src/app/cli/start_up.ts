@@ -10,15 +10,15 @@ import { keepIgnoringHangUp } from "../../os/hang_up.ts";
 import { ignoreSigusr1 } from "../../os/sigusr1.ts";
 import { reapOrphansAsInit } from "../../os/subprocess.ts";
 
-/** Deno opens files in /dev, /proc and /sys only with all of these. */
+/** Deno opens files in /dev, /proc and /sys only if it has all of these permissions. */
 const PERMISSIONS = ["read", "write", "net", "env", "sys", "run", "ffi", "import"] as const;
 
 /** Prepares this process, or exits with a one-line error. */
 export async function startUp(): Promise<void> {
   // A successful run always sets its exit code explicitly.
   Deno.exitCode = EXIT_FAILURE;
-  const missing = missingFlag();
-  if (missing !== null) exitWith(EXIT_USAGE, missing);
+  const flagError = describeMissingFlag();
+  if (flagError !== null) exitWith(EXIT_USAGE, flagError);
   try {
     separateEnvironment();
     if (Deno.build.os === "windows") return;
@@ -31,12 +31,12 @@ export async function startUp(): Promise<void> {
 }
 
 /** Describes the flag missing from Deno's command line, or returns null. */
-function missingFlag(): string | null {
-  const hasAll = PERMISSIONS.every((name) => {
+function describeMissingFlag(): string | null {
+  const hasAllPermissions = PERMISSIONS.every((name) => {
     const { state, partial } = Deno.permissions.querySync({ name });
     return state === "granted" && !partial;
   });
-  if (!hasAll) {
+  if (!hasAllPermissions) {
     return "needs all permissions: give Deno the flag -A (--allow-all), and no --deny flag";
   }
   if (hasConfig()) return null;
@@ -44,7 +44,7 @@ function missingFlag(): string | null {
     "deno.json beside main.ts";
 }
 
-/** deno.json enables UDP, and maps the package names unless the packages are bundled. */
+/** Whether Deno has loaded deno.json, which enables UDP and maps the package names. */
 function hasConfig(): boolean {
   if (!("listenDatagram" in Deno)) return false;
   try {
@@ -60,7 +60,7 @@ export function exitWith(code: number, message: string): never {
   try {
     Deno.stderr.writeSync(new TextEncoder().encode(`mpcomm: ${message}\n`));
   } catch {
-    // Only the exit code can report it.
+    // stderr is unusable, so only the exit code reports the error.
   }
   Deno.exit(code);
 }

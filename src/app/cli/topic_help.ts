@@ -12,8 +12,8 @@ import { wrapWords } from "../../cli/terminal/text_layout.ts";
 import type { Block, Item, Topic } from "../../cli/topics/topic.ts";
 
 const INDENT = 2;
-/** A longer term gets its own line, with its text below. */
-const TERM_COLUMNS_MAX = 18;
+/** A term that is wider than this gets its own line, with its text below. */
+const MAX_TERM_COLUMNS = 18;
 
 /** Returns a topic's help page. `commands` are listed under "See also". */
 export function topicHelp(
@@ -33,13 +33,13 @@ export function topicHelp(
 
 /** Joins headings with the block that follows, so that no blank line separates them. */
 function joinHeadings(blocks: readonly Block[]): readonly (readonly Block[])[] {
-  const joined: Block[][] = [];
+  const groups: Block[][] = [];
   for (const block of blocks) {
-    const previous = joined.at(-1);
+    const previous = groups.at(-1);
     if (previous?.at(-1)?.type === "heading") previous.push(block);
-    else joined.push([block]);
+    else groups.push([block]);
   }
-  return joined;
+  return groups;
 }
 
 function formatBlock(block: Block, layout: HelpLayout): string {
@@ -59,12 +59,14 @@ function formatBlock(block: Block, layout: HelpLayout): string {
 }
 
 function formatItems(items: readonly Item[], width: number, colors: boolean): string {
-  const longest = Math.max(...items.map(([term]) => term.length));
-  const column = INDENT + Math.min(longest, TERM_COLUMNS_MAX) + 2;
+  const longestTermLength = Math.max(...items.map(([term]) => term.length));
+  const textColumn = INDENT + Math.min(longestTermLength, MAX_TERM_COLUMNS) + 2;
   return items.map(([term, text]) => {
-    const taken = INDENT + term.length;
-    const gap = taken + 2 <= column ? " ".repeat(column - taken) : `\n${" ".repeat(column)}`;
-    const shown = colors ? `\x1b[3m${term}\x1b[23m` : term;
-    return " ".repeat(INDENT) + shown + gap + wrapWords(text, column, width);
+    const termEnd = INDENT + term.length;
+    const gap = termEnd + 2 <= textColumn
+      ? " ".repeat(textColumn - termEnd)
+      : `\n${" ".repeat(textColumn)}`;
+    const styledTerm = colors ? `\x1b[3m${term}\x1b[23m` : term;
+    return " ".repeat(INDENT) + styledTerm + gap + wrapWords(text, textColumn, width);
   }).join("\n");
 }

@@ -25,12 +25,11 @@ import {
   trim,
 } from "./rows.ts";
 
-/** Reports ignored input, in one line that starts with file and line. */
+/** Reports ignored input, as a one-line message that starts with the file name and line. */
 export type Warn = (message: string) => void;
 
 export interface Layout {
   readonly separator: Separator;
-  /** The column names. */
   readonly names: readonly string[];
   /** Whether a header line gives the separator and the names. Otherwise they are guessed. */
   readonly hasHeader: boolean;
@@ -51,27 +50,33 @@ const MAX_HASHES = 8;
 /**
  * Matches a line with only separators or table borders before `#`, or one that starts with `//`.
  */
-const COMMENT_LINE = /^(?:([\s,;|+-]*)#|\s*\/\/)/;
+const COMMENT_LINE_PATTERN = /^(?:([\s,;|+-]*)#|\s*\/\/)/;
 
 export function stripComment<Field extends string>(
-  raw: string,
+  rawLine: string,
   line: number,
   layout: Layout,
   schema: FileSchema<Field>,
 ): StrippedLine {
-  const match = COMMENT_LINE.exec(raw);
-  const isData = match === null || hashStartsEntry(raw, line, match, layout, schema);
+  const match = COMMENT_LINE_PATTERN.exec(rawLine);
+  const isData = match === null || hashStartsEntry(rawLine, line, match, layout, schema);
   if (!isData) {
-    const isAmbiguous = mayBeEntry(raw, line, match, layout, schema);
-    return { row: parseRow(raw, line, match[1]?.length ?? 0), isAmbiguous };
+    const isAmbiguous = mayBeEntry(rawLine, line, match, layout, schema);
+    return { row: parseRow(rawLine, line, match[1]?.length ?? 0), isAmbiguous };
   }
-  const hashes = findHashes(raw, layout.separator)
+  const hashPositions = findHashes(rawLine, layout.separator)
     .filter((at) => at >= (match?.[0].length ?? 0)).take(MAX_HASHES + 1).toArray();
-  if (hashes.length === 0) return { row: parseRow(raw, line, raw.length), isAmbiguous: false };
-  const ends = hashes.length > MAX_HASHES ? hashes : [...hashes, raw.length];
-  const rows = (layout.separator === " " ? [ends[0]!] : ends)
-    .filter((end) => end === ends.at(-1) || !isNumberInText(raw, end, layout, schema))
-    .map((end) => parseRow(raw, line, end));
+  if (hashPositions.length === 0) {
+    return { row: parseRow(rawLine, line, rawLine.length), isAmbiguous: false };
+  }
+  const candidateEnds = hashPositions.length > MAX_HASHES
+    ? hashPositions
+    : [...hashPositions, rawLine.length];
+  const rows = (layout.separator === " " ? [candidateEnds[0]!] : candidateEnds)
+    .filter((end) =>
+      end === candidateEnds.at(-1) || !isNumberSignInText(rawLine, end, layout, schema)
+    )
+    .map((end) => parseRow(rawLine, line, end));
   const row = rows.length === 1 ? rows[0]! : rows.find(layout.isEntry) ?? rows[0]!;
   return { row, isAmbiguous: mayTruncateData(row, layout, schema) };
 }
@@ -108,19 +113,21 @@ const NUMBERED_ROW = /^#\d+\b(?![^,;|\t]*[,;] )/;
  * the line is a valid entry: `#2026, winter term` is a valid name and command too.
  */
 function hashStartsEntry<Field extends string>(
-  raw: string,
+  rawLine: string,
   line: number,
   { 1: before }: RegExpExecArray,
   layout: Layout,
   schema: FileSchema<Field>,
 ): boolean {
   if (before === undefined || !schema.allowsLeadingHash) return false;
-  if (!layout.isSeparatorShared || !NUMBERED_ROW.test(raw.slice(before.length))) return false;
-  if (!isNumberInText(raw, before.length, layout, schema)) return false;
-  const later = findHashes(raw, layout.separator).filter((at) => at > before.length).take(
+  if (!layout.isSeparatorShared || !NUMBERED_ROW.test(rawLine.slice(before.length))) return false;
+  if (!isNumberSignInText(rawLine, before.length, layout, schema)) return false;
+  const laterHashes = findHashes(rawLine, layout.separator).filter((at) => at > before.length).take(
     MAX_HASHES,
   );
-  return [...later, raw.length].some((end) => layout.isEntry(parseRow(raw, line, end)));
+  return [...laterHashes, rawLine.length].some((end) =>
+    layout.isEntry(parseRow(rawLine, line, end))
+  );
 }
 
 /**
@@ -128,22 +135,24 @@ function hashStartsEntry<Field extends string>(
  * marker.
  */
 function mayBeEntry<Field extends string>(
-  raw: string,
+  rawLine: string,
   line: number,
   { 0: start, 1: before = "" }: RegExpExecArray,
   { separator, hasHeader, isEntry }: Layout,
   schema: FileSchema<Field>,
 ): boolean {
-  const rest = raw.slice(start.length);
+  const rest = rawLine.slice(start.length);
   const isDelimited = separator !== " ";
   const { allowsLeadingHash } = schema;
-  // A row with a typo isn't a valid entry, but its number still suggests that it is data.
+  // A row with a typo isn't a valid entry, but a leading number still suggests data.
   if (allowsLeadingHash && /^[\s#]*\d/.test(rest)) return true;
   const isEntryWithoutMarker = () => isEntry(parseRow(before + rest.replace(/^#+/, ""), line));
   if (!/^[^\s#]/.test(rest)) {
     return allowsLeadingHash && hasHeader && isDelimited && isEntryWithoutMarker();
   }
-  if (hasHeader && isDelimited && nonEmptyCells(raw, separator).length >= schema.columns.length) {
+  if (
+    hasHeader && isDelimited && nonEmptyCells(rawLine, separator).length >= schema.columns.length
+  ) {
     return true;
   }
   return (allowsLeadingHash || isDelimited || /^\d/.test(rest)) && isEntryWithoutMarker();
@@ -164,20 +173,20 @@ function mayTruncateData<Field extends string>(
     splitCells(untrimmed + comment, separator).length === names.length;
 }
 
-/** Whether a `#` precedes a digit, in a free-text column or an ignored one. */
-function isNumberInText<Field extends string>(
-  raw: string,
-  at: number,
+/** Whether a `#` is a number sign: it precedes a digit, in a free-text or ignored column. */
+function isNumberSignInText<Field extends string>(
+  rawLine: string,
+  position: number,
   layout: Layout,
   schema: FileSchema<Field>,
 ): boolean {
-  if (layout.separator === " " || !/\d/.test(raw[at + 1] ?? "")) return false;
-  const name = columnAt(raw, at, layout);
+  if (layout.separator === " " || !/\d/.test(rawLine[position + 1] ?? "")) return false;
+  const name = columnAt(rawLine, position, layout);
   return schema.isText(name) || (name !== "" && schema.findField(name) === undefined);
 }
 
 /** Returns the name of the column at a position, or "" if it is unnamed. */
-function columnAt(raw: string, at: number, { separator, names }: Layout): string {
-  const before = raw.slice(0, at + 1);
+function columnAt(rawLine: string, position: number, { separator, names }: Layout): string {
+  const before = rawLine.slice(0, position + 1);
   return names[splitCells(separator === "\t" ? before : trim(before), separator).length - 1] ?? "";
 }

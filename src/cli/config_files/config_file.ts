@@ -3,10 +3,10 @@
  * or a program. A file holds either a list of entries or one program's settings.
  *
  * ```ts
- * import { FileKind } from "./file_schema.ts";
+ * import { FileSchema } from "./file_schema.ts";
  * import { readEntries } from "./config_file.ts";
  *
- * const kind = new FileKind({
+ * const schema = new FileSchema({
  *   fields: { name: ["who"], age: ["years"] },
  *   columns: ["name", "age"],
  *   lists: ["people"],
@@ -15,7 +15,7 @@
  * for (
  *   const text of ["ada 36", "Age;Who\n36;ada", "ada: 36", '{"people": [{"who": "ada", "age": 36}]}']
  * ) {
- *   const [ada] = [...await readEntries(text, "people.txt", kind)];
+ *   const [ada] = [...await readEntries(text, "people.txt", schema)];
  *   console.assert(ada!.get("name") === "ada" && ada!.get("age") === "36", text);
  * }
  * ```
@@ -64,10 +64,10 @@ export async function readEntries<Field extends string>(
     }
   };
   const json = detectJson(text);
-  const found = json === null
+  const rawEntries = json === null
     ? parseTable(text, fileName, schema, { isValid, warn })
     : (await import("./json.ts")).parseJsonEntries(json, fileName, schema);
-  return found.map((entry) => schema.entry(entry, fileName));
+  return rawEntries.map((entry) => schema.entry(entry, fileName));
 }
 
 /**
@@ -84,32 +84,32 @@ export async function readSettings<Field extends string>(
   warn: Warn = () => {},
 ): Promise<Entry<Field>> {
   const json = detectJson(text);
-  const found = json === null
+  const rawEntry = json === null
     ? parseSettings(text, fileName, schema, warn)
     : (await import("./json.ts")).parseJsonEntry(json, fileName);
-  const names = new Map<Field | undefined, string>();
-  for (const { name, value, line } of found.fields) {
+  const aliasByField = new Map<Field | undefined, string>();
+  for (const { name, value, line } of rawEntry.fields) {
     if (value === "") throw new SyntaxError(`${fileName}:${line}: ${name} has no value`);
     const field = schema.findField(name);
-    const other = names.get(field);
-    if (field !== undefined && other !== undefined && other !== name) {
+    const earlierAlias = aliasByField.get(field);
+    if (field !== undefined && earlierAlias !== undefined && earlierAlias !== name) {
       throw new SyntaxError(
-        `${fileName}:${line}: ${name} means the same as ${other}: write only one`,
+        `${fileName}:${line}: ${name} means the same as ${earlierAlias}: write only one`,
       );
     }
-    names.set(field, name);
+    aliasByField.set(field, name);
   }
-  return schema.entry(found, fileName);
+  return schema.entry(rawEntry, fileName);
 }
 
 /** Whitespace and comments. */
-const BEFORE_JSON = /(?:\s+|#.*|\/\/.*|\/\*[^]*?\*\/)*/y;
+const LEADING_TRIVIA = /(?:\s+|#.*|\/\/.*|\/\*[^]*?\*\/)*/y;
 
 /** Returns the text with its leading comments blanked out, or null if it isn't JSON. */
 function detectJson(text: string): string | null {
-  BEFORE_JSON.lastIndex = 0;
-  const before = BEFORE_JSON.exec(text)![0];
-  const rest = text.slice(before.length);
+  LEADING_TRIVIA.lastIndex = 0;
+  const trivia = LEADING_TRIVIA.exec(text)![0];
+  const rest = text.slice(trivia.length);
   if (!/^(?:\{|\[\s*(?:\[\s*["'\d]|["'{\]]))/.test(rest)) return null;
-  return (before.replace(/[^\r\n]/g, " ") + rest).replace(/\r\n?/g, "\n");
+  return (trivia.replace(/[^\r\n]/g, " ") + rest).replace(/\r\n?/g, "\n");
 }

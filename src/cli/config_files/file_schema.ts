@@ -4,13 +4,13 @@
  * ```ts
  * import { FileSchema } from "./file_schema.ts";
  *
- * const kind = new FileSchema({
+ * const schema = new FileSchema({
  *   fields: { name: ["who"], age: ["years"] },
  *   columns: ["name", "age"],
  *   expected: "NAME AGE",
  * });
  * const fields = [{ name: "Years", value: "36", line: 1 }, { name: "who", value: "ada", line: 1 }];
- * const ada = kind.entry({ line: 1, text: "36;ada", fields }, "people.csv");
+ * const ada = schema.entry({ line: 1, text: "36;ada", fields }, "people.csv");
  * console.assert(ada.get("name") === "ada" && ada.get("age") === "36");
  * ```
  */
@@ -83,8 +83,8 @@ export interface Entry<Field extends string> {
   lineOf(field: Field): number;
 }
 
-/** Columns for human remarks, which any file may have. */
-const REMARKS = new Set([
+/** Columns for notes, which any file may have and which are ignored. */
+const COMMENT_COLUMNS = new Set([
   "",
   "note",
   "notes",
@@ -103,9 +103,9 @@ export class FileSchema<Field extends string> {
   readonly isRestVerbatim: boolean;
   readonly texts: readonly Field[];
   readonly allowsLeadingHash: boolean;
-  readonly #names: string;
+  readonly #fieldList: string;
   readonly #allowsUnknownFields: boolean;
-  readonly #lists: ReadonlySet<string>;
+  readonly #listNames: ReadonlySet<string>;
   /** Keyed by each normalized name and alias. */
   readonly #fields = new Map<string, { readonly field: Field; readonly rank: number }>();
 
@@ -116,9 +116,9 @@ export class FileSchema<Field extends string> {
     this.isRestVerbatim = options.isRestVerbatim ?? false;
     this.texts = options.texts ?? [];
     this.allowsLeadingHash = options.allowsLeadingHash ?? false;
-    this.#names = Object.keys(fields).join(", ");
+    this.#fieldList = Object.keys(fields).join(", ");
     this.#allowsUnknownFields = allowsUnknownFields;
-    this.#lists = new Set(lists);
+    this.#listNames = new Set(lists);
     for (const field of Object.keys(fields) as Field[]) {
       [field, ...fields[field]].forEach((alias, rank) => {
         this.#fields.set(normalizeName(alias), { field, rank });
@@ -139,7 +139,7 @@ export class FileSchema<Field extends string> {
 
   /** Whether this is a name for the whole list. */
   isList(alias: string): boolean {
-    return this.#lists.has(normalizeName(alias));
+    return this.#listNames.has(normalizeName(alias));
   }
 
   /**
@@ -148,35 +148,40 @@ export class FileSchema<Field extends string> {
    * @throws {SyntaxError} with file and line, if a field is unknown or repeated.
    */
   entry({ line, text, fields }: RawEntry, fileName: string): Entry<Field> {
-    const found = new Map<Field, RawField & { readonly rank: number }>();
-    let other: RawField | undefined;
-    for (const each of fields) {
-      if (each.value === "") continue;
-      const known = this.#fields.get(normalizeName(each.name));
-      if (known === undefined) {
-        if (!REMARKS.has(normalizeName(each.name))) other ??= each;
+    const matchedFields = new Map<Field, RawField & { readonly rank: number }>();
+    let unknownField: RawField | undefined;
+    for (const rawField of fields) {
+      if (rawField.value === "") continue;
+      const match = this.#fields.get(normalizeName(rawField.name));
+      if (match === undefined) {
+        if (!COMMENT_COLUMNS.has(normalizeName(rawField.name))) unknownField ??= rawField;
         continue;
       }
-      const earlier = found.get(known.field)?.rank ?? Infinity;
-      if (known.rank === earlier) {
-        throw new SyntaxError(`${fileName}:${each.line}: ${each.name} is given twice`);
+      const earlierRank = matchedFields.get(match.field)?.rank ?? Infinity;
+      if (match.rank === earlierRank) {
+        throw new SyntaxError(`${fileName}:${rawField.line}: ${rawField.name} is given twice`);
       }
-      if (known.rank < earlier) found.set(known.field, { ...each, rank: known.rank });
+      if (match.rank < earlierRank) {
+        matchedFields.set(match.field, { ...rawField, rank: match.rank });
+      }
     }
-    const unknown = other && `there is no ${quote(other.name)} here: use ${this.#names}`;
-    if (other !== undefined && !this.#allowsUnknownFields) {
-      throw new SyntaxError(`${fileName}:${other.line}: ${unknown}`);
+    const unknownFieldError = unknownField &&
+      `unknown field ${quote(unknownField.name)}: use ${this.#fieldList}`;
+    if (unknownField !== undefined && !this.#allowsUnknownFields) {
+      throw new SyntaxError(`${fileName}:${unknownField.line}: ${unknownFieldError}`);
     }
     return {
       line,
       text,
-      find: (field) => found.get(field)?.value,
+      find: (field) => matchedFields.get(field)?.value,
       get: (field) => {
-        const value = found.get(field)?.value;
+        const value = matchedFields.get(field)?.value;
         if (value !== undefined) return value;
-        throw new SyntaxError(unknown ?? `expected ${this.expected}, found ${quote(text)}`);
+        throw new SyntaxError(
+          unknownFieldError ?? `expected ${this.expected}, found ${quote(text)}`,
+        );
       },
-      lineOf: (field) => found.get(field)?.line ?? line,
+      lineOf: (field) => matchedFields.get(field)?.line ?? line,
     };
   }
 }

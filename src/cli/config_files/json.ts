@@ -11,7 +11,7 @@ import { trim } from "./rows.ts";
 import { parseHeaderlessRow, withKey } from "./table.ts";
 
 /** The maximum nesting of an entry's fields. */
-const DEPTH_MAX = 4;
+const MAX_DEPTH = 4;
 
 /**
  * Yields the entries of a list in order.
@@ -56,28 +56,30 @@ class JsonFile {
   readonly root: ValueNode;
   readonly #lines: readonly string[];
   readonly #fileName: string;
-  readonly #join: (values: string[]) => string;
+  readonly #joinArray: (values: string[]) => string;
 
-  /** @param join Converts an array of values to one string. */
-  constructor(text: string, fileName: string, join = (values: string[]) => values.join(",")) {
-    this.#join = join;
+  /** @param joinArray Converts an array of values to one string. */
+  constructor(text: string, fileName: string, joinArray = (values: string[]) => values.join(",")) {
+    this.#joinArray = joinArray;
     // Word processors make all quotes curly.
-    const straight = text.includes('"') ? text : text.replace(/[“”„]/g, '"');
-    this.#lines = straight.split("\n");
+    const withStraightQuotes = text.includes('"') ? text : text.replace(/[“”„]/g, '"');
+    this.#lines = withStraightQuotes.split("\n");
     this.#fileName = fileName;
     try {
       // The parser would loop forever on a trailing backslash.
-      const whole = straight.endsWith("\\") ? `${straight}\n` : straight;
-      this.root = parse(whole, { mode: "json5" }).body;
+      const source = withStraightQuotes.endsWith("\\")
+        ? `${withStraightQuotes}\n`
+        : withStraightQuotes;
+      this.root = parse(source, { mode: "json5" }).body;
     } catch (error) {
       const { line = 1, column = 1, message } = error as Error & { line?: number; column?: number };
       const rest = this.#lines[line - 1]?.slice(column - 1) ?? "";
-      const found = error instanceof RangeError
+      const errorLocation = error instanceof RangeError
         ? "too many brackets"
         : rest === ""
         ? `the end of the ${line < this.#lines.length ? "line" : "file"}`
         : quote(rest);
-      throw new SyntaxError(`${fileName}:${line}: isn't valid JSON at ${found}`, {
+      throw new SyntaxError(`${fileName}:${line}: invalid JSON at ${errorLocation}`, {
         cause: message,
       });
     }
@@ -88,14 +90,17 @@ class JsonFile {
     if (root.type === "Array") return root;
     if (root.type !== "Object") throw this.error(root, `expected ${schema.expected}`);
     // The wrapper may also have a title or a version, but nothing that looks like an entry.
-    const inner = root.members.filter(({ value }) =>
+    const entryLikeMembers = root.members.filter(({ value }) =>
       isContainer(value) || /^\S+:\d+\/?$/.test(scalarText(value) ?? "")
     );
-    const list = inner.find(({ name }) => schema.isList(scalarText(name) ?? ""));
+    const list = entryLikeMembers.find(({ name }) => schema.isList(scalarText(name) ?? ""));
     if (list === undefined || !isContainer(list.value)) return root;
-    const other = inner.find((member) => member !== list);
-    if (other === undefined) return list.value;
-    throw this.error(other, `expected nothing else beside ${quote(scalarText(list.name) ?? "")}`);
+    const extraMember = entryLikeMembers.find((member) => member !== list);
+    if (extraMember === undefined) return list.value;
+    throw this.error(
+      extraMember,
+      `expected nothing else beside ${quote(scalarText(list.name) ?? "")}`,
+    );
   }
 
   /** Parses an element of the list: an object, an array of values, or a line of text. */
@@ -113,7 +118,7 @@ class JsonFile {
 
   /** Returns an object's fields, flattening nested objects. */
   fields(node: ObjectNode, depth = 1): readonly RawField[] {
-    if (depth > DEPTH_MAX) throw this.error(node, "expected a value");
+    if (depth > MAX_DEPTH) throw this.error(node, "expected a value");
     return node.members.flatMap(({ name, value }) =>
       value.type === "Object" ? this.fields(value, depth + 1) : [{
         name: scalarText(name) ?? "",
@@ -136,7 +141,7 @@ class JsonFile {
       }
       return text;
     });
-    return node.type === "Array" ? this.#join(texts) : texts[0]!;
+    return node.type === "Array" ? this.#joinArray(texts) : texts[0]!;
   }
 
   excerpt({ loc }: Pick<ValueNode, "loc">): string {

@@ -20,7 +20,7 @@ export interface Row {
   readonly line: number;
   /** The content, with quotes but without the comment. */
   readonly text: string;
-  /** `text` with its surrounding whitespace, where tabs are a spreadsheet's empty cells. */
+  /** `text` before trimming. Leading and trailing tabs matter: they delimit empty cells. */
   readonly untrimmed: string;
   /** The rest of the line, or "" if it has no comment. */
   readonly comment: string;
@@ -35,17 +35,17 @@ export type Separator = (typeof SEPARATORS)[number];
  * occur inside: each would be tried as a new start, and backtracking on a long line would take
  * minutes.
  */
-const QUOTED = "(?<![^\\s,;:=])" +
+const QUOTED_VALUE = "(?<![^\\s,;:=])" +
   `(?:["“”„](?:[^"“”„]|"")*["“”]|['‘’‚][^'‘’‚]*['‘’])` + "(?![^\\s,;:=])";
 
-const QUOTED_OR_HASH = new RegExp(`${QUOTED}|#`, "gu");
-const IS_QUOTED = new RegExp(`^${QUOTED}$`, "u");
+const QUOTED_OR_HASH = new RegExp(`${QUOTED_VALUE}|#`, "gu");
+const FULLY_QUOTED = new RegExp(`^${QUOTED_VALUE}$`, "u");
 const SEPARATOR_PATTERNS: Readonly<Record<Separator, RegExp>> = {
-  "|": new RegExp(`${QUOTED}|(\\|)`, "gu"),
-  ";": new RegExp(`${QUOTED}|(;)`, "gu"),
-  ",": new RegExp(`${QUOTED}|(,)`, "gu"),
-  "\t": new RegExp(`${QUOTED}|(\t)`, "gu"),
-  " ": new RegExp(`${QUOTED}|(\\s+)`, "gu"),
+  "|": new RegExp(`${QUOTED_VALUE}|(\\|)`, "gu"),
+  ";": new RegExp(`${QUOTED_VALUE}|(;)`, "gu"),
+  ",": new RegExp(`${QUOTED_VALUE}|(,)`, "gu"),
+  "\t": new RegExp(`${QUOTED_VALUE}|(\t)`, "gu"),
+  " ": new RegExp(`${QUOTED_VALUE}|(\\s+)`, "gu"),
 };
 
 /** Splits text at LF, CRLF or CR. */
@@ -55,21 +55,29 @@ export function splitLines(text: string): readonly string[] {
 
 /** Returns the non-empty lines. */
 export function parseRows(text: string): readonly Row[] {
-  return splitLines(text).map((raw, i) => parseRow(raw, i + 1)).filter(({ text }) => text !== "");
+  return splitLines(text).map((rawLine, i) => parseRow(rawLine, i + 1)).filter(({ text }) =>
+    text !== ""
+  );
 }
 
 /** Creates a row from a line up to `end`, which defaults to its first comment. */
-export function parseRow(raw: string, line: number, end = findHashes(raw, " ").next().value): Row {
-  const untrimmed = raw.slice(0, end);
-  return { line, text: trim(untrimmed), untrimmed, comment: raw.slice(untrimmed.length) };
+export function parseRow(
+  rawLine: string,
+  line: number,
+  end = findHashes(rawLine, " ").next().value,
+): Row {
+  const untrimmed = rawLine.slice(0, end);
+  return { line, text: trim(untrimmed), untrimmed, comment: rawLine.slice(untrimmed.length) };
 }
 
 /** Yields the position of each `#` that may start a comment. */
-export function* findHashes(raw: string, separator: Separator): Generator<number, undefined> {
-  if (!raw.includes("#")) return;
-  for (const { 0: found, index } of raw.matchAll(QUOTED_OR_HASH)) {
-    const before = raw[index - 1] ?? " ";
-    if (found === "#" && (before === separator || /\s/.test(before))) yield index;
+export function* findHashes(rawLine: string, separator: Separator): Generator<number, undefined> {
+  if (!rawLine.includes("#")) return;
+  for (const { 0: matchedText, index } of rawLine.matchAll(QUOTED_OR_HASH)) {
+    const previousCharacter = rawLine[index - 1] ?? " ";
+    if (matchedText === "#" && (previousCharacter === separator || /\s/.test(previousCharacter))) {
+      yield index;
+    }
   }
 }
 
@@ -78,10 +86,10 @@ export function splitCells(row: string, separator: Separator): readonly string[]
   const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
   const cells: string[] = [];
   let start = 0;
-  for (const { 1: found, index } of text.matchAll(SEPARATOR_PATTERNS[separator])) {
-    if (found === undefined) continue; // Quoted.
+  for (const { 1: matchedText, index } of text.matchAll(SEPARATOR_PATTERNS[separator])) {
+    if (matchedText === undefined) continue; // The match is a quoted value, not a separator.
     cells.push(text.slice(start, index));
-    start = index + found.length;
+    start = index + matchedText.length;
   }
   cells.push(text.slice(start));
   return cells.map((cell) => unquote(trim(cell)));
@@ -94,16 +102,16 @@ export function splitFirstCells(
   count: number,
 ): readonly string[] {
   const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
-  const between = text.matchAll(SEPARATOR_PATTERNS[separator]).filter((match) =>
+  const separatorMatches = text.matchAll(SEPARATOR_PATTERNS[separator]).filter((match) =>
     match[1] !== undefined
   );
-  const last = between.drop(count - 2).next().value;
-  if (last === undefined) return splitCells(row, separator);
-  const rest = text.slice(last.index + last[1]!.length);
+  const lastSeparator = separatorMatches.drop(count - 2).next().value;
+  if (lastSeparator === undefined) return splitCells(row, separator);
+  const rest = text.slice(lastSeparator.index + lastSeparator[1]!.length);
   // A spreadsheet may add empty cells.
-  const [only, ...others] = nonEmptyCells(rest, separator);
-  const value = separator !== " " && others.length === 0 ? only ?? "" : trim(rest);
-  return [...splitCells(text.slice(0, last.index), separator), value];
+  const [firstCell, ...extraCells] = nonEmptyCells(rest, separator);
+  const value = separator !== " " && extraCells.length === 0 ? firstCell ?? "" : trim(rest);
+  return [...splitCells(text.slice(0, lastSeparator.index), separator), value];
 }
 
 /** Returns the non-empty cells of a row. */
@@ -113,14 +121,14 @@ export function nonEmptyCells(text: string, separator: Separator): readonly stri
 
 /** Removes the quotes if the whole text is quoted. */
 export function unquote(text: string): string {
-  return IS_QUOTED.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text;
+  return FULLY_QUOTED.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text;
 }
 
 /**
  * Whitespace, and invisible characters that come along with copied text: byte order marks, soft
  * breaks and bidirectional marks.
  */
-const INVISIBLE = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/;
+const BLANK_CHARACTER = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/;
 
 /**
  * Trims whitespace and invisible characters. A regular expression for the end would take quadratic
@@ -129,24 +137,24 @@ const INVISIBLE = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/
 export function trim(text: string): string {
   let start = 0;
   let end = text.length;
-  while (start < end && INVISIBLE.test(text[start]!)) start++;
-  while (end > start && INVISIBLE.test(text[end - 1]!)) end--;
+  while (start < end && BLANK_CHARACTER.test(text[start]!)) start++;
+  while (end > start && BLANK_CHARACTER.test(text[end - 1]!)) end--;
   return text.slice(start, end);
 }
 
-const FIRST = new RegExp(`^(${QUOTED}|[^\\s=,;]+)\\s*(=|:(?!:))?\\s*`, "u");
+const KEY_AND_DELIMITER = new RegExp(`^(${QUOTED_VALUE}|[^\\s=,;]+)\\s*(=|:(?!:))?\\s*`, "u");
 
 /**
  * Splits `ada: 10.0.0.7:5000`, `ada = 10.0.0.7:5000` or `ada:10.0.0.7:5000` into key and value.
  * Returns null for any other row.
  */
 export function splitPair(text: string): readonly [left: string, right: string] | null {
-  const [whole, first, mark] = FIRST.exec(text) ?? [];
-  if (whole === undefined || first === undefined) return null;
-  const right = text.slice(whole.length, /[,;]$/.test(text) ? -1 : undefined);
-  if (mark !== undefined) return right === "" ? null : [unquote(first), unquote(right)];
-  if (right !== "") return /[^:]:$/.test(first) ? [first.slice(0, -1), unquote(right)] : null;
-  const colon = first.indexOf(":");
-  const isPair = colon > 0 && first.lastIndexOf(":") > colon;
-  return isPair ? [first.slice(0, colon), first.slice(colon + 1)] : null;
+  const [prefix, key, delimiter] = KEY_AND_DELIMITER.exec(text) ?? [];
+  if (prefix === undefined || key === undefined) return null;
+  const right = text.slice(prefix.length, /[,;]$/.test(text) ? -1 : undefined);
+  if (delimiter !== undefined) return right === "" ? null : [unquote(key), unquote(right)];
+  if (right !== "") return /[^:]:$/.test(key) ? [key.slice(0, -1), unquote(right)] : null;
+  const colon = key.indexOf(":");
+  const isPair = colon > 0 && key.lastIndexOf(":") > colon;
+  return isPair ? [key.slice(0, colon), key.slice(colon + 1)] : null;
 }

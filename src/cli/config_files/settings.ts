@@ -11,8 +11,8 @@ import { findHashes, nonEmptyCells, parseRow, type Row, splitLines, unquote } fr
 import { NAMED, parseHeaderlessRow, parseNamedField } from "./table.ts";
 
 /** The comments of INI and properties files, other than `#`. */
-const COMMENT = /^(?:;|!|\/\/)\s/;
-const SECTION = /^\[[^\]]*\]$/;
+const INI_COMMENT = /^(?:;|!|\/\/)\s/;
+const INI_SECTION = /^\[[^\]]*\]$/;
 
 /**
  * Parses settings into one entry, whose line is the one after the last setting.
@@ -25,22 +25,24 @@ export function parseSettings<Field extends string>(
   schema: FileSchema<Field>,
   warn: Warn,
 ): RawEntry {
-  const all = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
-  const rows = flattenColumns(all.filter(({ text }) => text !== "" && !COMMENT.test(text)));
+  const allRows = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
+  const rows = flattenColumns(allRows.filter(({ text }) => text !== "" && !INI_COMMENT.test(text)));
   const line = (rows.at(-1)?.line ?? 0) + 1;
-  const named = parseNamedSettings(rows, schema);
-  const fields = named ?? parsePositionalSettings(rows, fileName, schema);
+  const namedFields = parseNamedSettings(rows, schema);
+  const fields = namedFields ?? parsePositionalSettings(rows, fileName, schema);
   const textLines = new Set(
     fields.filter(({ name }) => schema.isText(name)).map(({ line }) => line),
   );
-  const cutTexts = rows.filter(({ line, comment }) =>
+  const truncatedRows = rows.filter(({ line, comment }) =>
     textLines.has(line) && lacksSpaceAfterHash(comment)
   );
   // Among bare values, `#42` may be a value. Skipping it would shift all later ones.
-  const hiddenValues = named !== null || schema.texts.length === 0
+  const commentedOutValues = namedFields !== null || schema.texts.length === 0
     ? []
-    : all.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
-  for (const row of [...hiddenValues, ...cutTexts]) warn(describeAmbiguousComment(row, fileName));
+    : allRows.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
+  for (const row of [...commentedOutValues, ...truncatedRows]) {
+    warn(describeAmbiguousComment(row, fileName));
+  }
   for (const { line, text } of rows) {
     if (textLines.has(line) && /[,;]$/.test(text)) {
       warn(describeTrailingSeparator(text, line, fileName));
@@ -51,10 +53,10 @@ export function parseSettings<Field extends string>(
 
 /** Parses named settings. Returns null if the rows are bare values. */
 function parseNamedSettings<Field extends string>(
-  all: readonly Row[],
+  allRows: readonly Row[],
   schema: FileSchema<Field>,
 ): readonly RawField[] | null {
-  const rows = all.filter(({ text }) => !SECTION.test(text));
+  const rows = allRows.filter(({ text }) => !INI_SECTION.test(text));
   const settings = rows.map((row) => parseSetting(row, schema));
   // A bare value may look like a setting too: `member:1` is an ID.
   const isNamed = !settings.includes(null) || rows.every(({ text }) => /=|:(?:\s|$)/.test(text));
@@ -73,9 +75,9 @@ function parsePositionalSettings<Field extends string>(
   if (rows.length === 1) {
     return parseHeaderlessRow(rows[0]!, schema).filter(({ value }) => value !== "");
   }
-  const more = rows[schema.columns.length];
-  if (more !== undefined) {
-    throw new SyntaxError(`${fileName}:${more.line}: expected the end of the file`);
+  const extraRow = rows[schema.columns.length];
+  if (extraRow !== undefined) {
+    throw new SyntaxError(`${fileName}:${extraRow.line}: expected the end of the file`);
   }
   return rows.map(({ text, line }, i) => ({
     name: schema.columns[i]!,

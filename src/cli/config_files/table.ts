@@ -32,7 +32,6 @@ interface Header {
   readonly line: number;
 }
 
-/** Callbacks of the table parser. */
 export interface TableCallbacks {
   /** Whether an entry is valid on its own. This resolves lines that can be parsed in two ways. */
   readonly isValid: (entry: RawEntry) => boolean;
@@ -40,7 +39,7 @@ export interface TableCallbacks {
 }
 
 /** In UTF-16 code units. No real entry is nearly as long. */
-const ROW_LENGTH_MAX = 10_000;
+const MAX_ROW_LENGTH = 10_000;
 
 /**
  * Yields the entries of a text in order.
@@ -53,7 +52,7 @@ export function* parseTable<Field extends string>(
   schema: FileSchema<Field>,
   { isValid, warn }: TableCallbacks,
 ): Generator<RawEntry> {
-  const lines = splitLines(text).map((raw, i) => withinLimit(raw, i + 1, fileName));
+  const lines = splitLines(text).map((rawLine, i) => limitLineLength(rawLine, i + 1, fileName));
   const header = findHeader(lines, schema);
   const toEntry = (row: Row): RawEntry => ({
     ...row,
@@ -66,9 +65,9 @@ export function* parseTable<Field extends string>(
     ? detectSeparators(lines, schema)
     : new Set([header.separator]);
   const rows: Row[] = [];
-  for (const [i, raw] of lines.entries()) {
-    if (i + 1 === header?.line || !HAS_CONTENT.test(raw)) continue;
-    const separator = header?.separator ?? guessSeparator(raw, schema);
+  for (const [i, rawLine] of lines.entries()) {
+    if (i + 1 === header?.line || !HAS_CONTENT.test(rawLine)) continue;
+    const separator = header?.separator ?? guessSeparator(rawLine, schema);
     const layout: Layout = {
       separator,
       names: header?.names ?? schema.columns,
@@ -76,7 +75,7 @@ export function* parseTable<Field extends string>(
       isSeparatorShared: separators.size === 0 || separators.has(separator),
       isEntry,
     };
-    const { row, isAmbiguous } = stripComment(raw, i + 1, layout, schema);
+    const { row, isAmbiguous } = stripComment(rawLine, i + 1, layout, schema);
     if (isAmbiguous) warn(describeAmbiguousComment(row, fileName));
     if (!HAS_CONTENT.test(row.text)) continue;
     if (header === null || row.line > header.line) rows.push(row);
@@ -98,22 +97,25 @@ export function* parseTable<Field extends string>(
 const HAS_CONTENT = /[\p{L}\p{N}]/u;
 
 /** Returns the line, dropping its comment if the line is too long with it. */
-function withinLimit(raw: string, line: number, fileName: string): string {
-  if (raw.length <= ROW_LENGTH_MAX) return raw;
-  const { text, untrimmed } = parseRow(raw, line);
+function limitLineLength(rawLine: string, line: number, fileName: string): string {
+  if (rawLine.length <= MAX_ROW_LENGTH) return rawLine;
+  const { text, untrimmed } = parseRow(rawLine, line);
   if (!isRowText(text)) return "";
-  if (text.length <= ROW_LENGTH_MAX) return untrimmed.length <= ROW_LENGTH_MAX ? untrimmed : text;
-  const problem = `a line has at most ${ROW_LENGTH_MAX} characters: is this the right file?`;
+  if (text.length <= MAX_ROW_LENGTH) return untrimmed.length <= MAX_ROW_LENGTH ? untrimmed : text;
+  const problem = `line exceeds ${MAX_ROW_LENGTH} characters: is this the right file?`;
   throw new SyntaxError(`${fileName}:${line}: ${problem}`);
 }
 
 /**
- * Guesses the separator of a line in a file without a header. A comment line is judged by its
- * comment.
+ * Guesses the separator of a line in a file without a header. For a comment line, it uses the
+ * comment's text.
  */
-function guessSeparator<Field extends string>(raw: string, schema: FileSchema<Field>): Separator {
-  const { text } = parseRow(raw, 0);
-  return detectSeparator(HAS_CONTENT.test(text) ? text : trim(raw), schema.columns.length);
+function guessSeparator<Field extends string>(
+  rawLine: string,
+  schema: FileSchema<Field>,
+): Separator {
+  const { text } = parseRow(rawLine, 0);
+  return detectSeparator(HAS_CONTENT.test(text) ? text : trim(rawLine), schema.columns.length);
 }
 
 /**
@@ -123,7 +125,7 @@ function detectSeparators<Field extends string>(
   lines: readonly string[],
   schema: FileSchema<Field>,
 ): ReadonlySet<Separator> {
-  const rows = lines.values().map((raw) => parseRow(raw, 0).text).filter(isRowText);
+  const rows = lines.values().map((rawLine) => parseRow(rawLine, 0).text).filter(isRowText);
   return new Set(rows.map((text) => detectSeparator(text, schema.columns.length)));
 }
 
@@ -133,8 +135,8 @@ function isRowText(text: string): boolean {
 }
 
 /** Patterns that start a multi-line entry. */
-const HYPHEN = /^-\s+/;
-const HEAD = /^(?:\[([^[\]]+)\]|([^\s:]+)\s*:)$/;
+const LIST_ITEM_PREFIX = /^-\s+/;
+const BLOCK_HEADING = /^(?:\[([^[\]]+)\]|([^\s:]+)\s*:)$/;
 
 /**
  * Yields one-line entries, and INI-style or YAML-style blocks with one field per line after
@@ -144,28 +146,28 @@ function* parseBlocks<Field extends string>(
   rows: Iterable<Row>,
   schema: FileSchema<Field>,
 ): Generator<RawEntry> {
-  let open: Row & { readonly key: string; readonly fields: RawField[] } | null = null;
+  let openBlock: Row & { readonly key: string; readonly fields: RawField[] } | null = null;
   for (const row of rows) {
-    const text = row.text.replace(HYPHEN, "");
-    const isNew = text !== row.text;
-    const head = HEAD.exec(text);
-    const key = head?.[1] ?? head?.[2];
+    const text = row.text.replace(LIST_ITEM_PREFIX, "");
+    const isListItem = text !== row.text;
+    const headingMatch = BLOCK_HEADING.exec(text);
+    const key = headingMatch?.[1] ?? headingMatch?.[2];
     const field = key === undefined ? parseNamedField(text, row.line, schema, NAMED) : null;
-    if (open !== null && field !== null && !isNew) {
-      open.fields.push(field);
+    if (openBlock !== null && field !== null && !isListItem) {
+      openBlock.fields.push(field);
       continue;
     }
-    if (open !== null) yield withKey(open, schema);
-    open = null;
+    if (openBlock !== null) yield withKey(openBlock, schema);
+    openBlock = null;
     if (key !== undefined) {
-      if (!schema.isList(key)) open = { ...row, key: unquote(key), fields: [] };
-    } else if (field !== null && isNew) {
-      open = { ...row, key: "", fields: [field] };
+      if (!schema.isList(key)) openBlock = { ...row, key: unquote(key), fields: [] };
+    } else if (field !== null && isListItem) {
+      openBlock = { ...row, key: "", fields: [field] };
     } else {
       yield { ...row, fields: parseHeaderlessRow({ ...row, text }, schema) };
     }
   }
-  if (open !== null) yield withKey(open, schema);
+  if (openBlock !== null) yield withKey(openBlock, schema);
 }
 
 /**
@@ -180,11 +182,11 @@ export function withKey<Field extends string>(
   if (key === "" || fields.some((field) => field.name.toLowerCase() === name)) {
     return { line, text, fields };
   }
-  const others = fields.filter((field) => schema.findField(field.name) !== name);
-  return { line, text, fields: [{ name, value: key, line }, ...others] };
+  const otherFields = fields.filter((field) => schema.findField(field.name) !== name);
+  return { line, text, fields: [{ name, value: key, line }, ...otherFields] };
 }
 
-/** Matches `port=5000`. On a line by itself, `port: 5000` is accepted too. */
+/** Matches a cell such as `port=5000`. A whole line may also have the form `port: 5000`. */
 const NAMED_CELL = /^([^=]+)=(?!""$)(.+)$/;
 export const NAMED = /^([^=:]+)[=:](.*)$/;
 
@@ -204,18 +206,20 @@ function findHeader<Field extends string>(
   lines: readonly string[],
   schema: FileSchema<Field>,
 ): Header | null {
-  let above = 0;
-  for (const [i, raw] of lines.entries()) {
-    const { text } = parseRow(raw, i + 1);
+  let linesAbove = 0;
+  for (const [i, rawLine] of lines.entries()) {
+    const { text } = parseRow(rawLine, i + 1);
     const isRow = isRowText(text);
-    const header = isRow || isAboveRowNumbers(lines, i) ? parseHeader(raw, i + 1, schema) : null;
-    if (header !== null && (above === 0 || header.separator !== " ")) return header;
+    const header = isRow || isAboveRowNumbers(lines, i)
+      ? parseHeader(rawLine, i + 1, schema)
+      : null;
+    if (header !== null && (linesAbove === 0 || header.separator !== " ")) return header;
     if (!isRow) continue;
     // A spreadsheet may have a heading above its header, but an entry must not be mistaken for one.
     const hasValues = (separator: Separator) =>
       nonEmptyCells(text.slice(0, findHashes(text, separator).next().value), separator).length > 1;
     if (hasValues(";") || hasValues(",")) break;
-    if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > MAX_LINES_ABOVE_HEADER) break;
+    if (/[:=]\s*\d|\d\.\d/.test(text) || ++linesAbove > MAX_LINES_ABOVE_HEADER) break;
   }
   return null;
 }
@@ -227,32 +231,36 @@ function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
   const [, separator] = /^[ |]*# *([,;|\t])/.exec(lines[i]!) ?? [];
   if (separator === undefined) return false;
   const next =
-    lines.slice(i + 1, i + 1 + MAX_LINES_ABOVE_HEADER).find((raw) => HAS_CONTENT.test(raw)) ?? "";
+    lines.slice(i + 1, i + 1 + MAX_LINES_ABOVE_HEADER).find((rawLine) =>
+      HAS_CONTENT.test(rawLine)
+    ) ?? "";
   const header = splitCells(trim(lines[i]!), separator as Separator);
   const cells = splitCells(trim(next), separator as Separator);
   return /^\d+$/.test(cells[0]!) && cells.length >= header.length;
 }
 
 function parseHeader<Field extends string>(
-  raw: string,
+  rawLine: string,
   line: number,
   schema: FileSchema<Field>,
 ): Header | null {
   for (const separator of SEPARATORS) {
     // At the end of a cell, `#` means "number": `Student #`.
-    const comment = findHashes(raw, separator).find((at) =>
-      separator === " " || !raw.slice(at + 1).replace(/^ +/, "").startsWith(separator)
+    const commentStart = findHashes(rawLine, separator).find((at) =>
+      separator === " " || !rawLine.slice(at + 1).replace(/^ +/, "").startsWith(separator)
     );
-    const all = rowCells(parseRow(raw, line, comment ?? raw.length), separator);
+    const allCells = rowCells(parseRow(rawLine, line, commentStart ?? rawLine.length), separator);
     // A comment that fills a cell isn't a column.
-    const cells = comment !== undefined && all.at(-1) === "" ? all.slice(0, -1) : all;
+    const cells = commentStart !== undefined && allCells.at(-1) === ""
+      ? allCells.slice(0, -1)
+      : allCells;
     const end = cells.findIndex((cell) => cell.includes("=")); // "HOST REGION ROLES KEY=VALUE"
     const names = end < 0 ? cells : cells.slice(0, end);
-    const known = new Set(names.map((name) => schema.findField(name)));
-    known.delete(undefined);
+    const knownFields = new Set(names.map((name) => schema.findField(name)));
+    knownFields.delete(undefined);
     // "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries.
     const isEntry = names.some((name) => /^\d|:$|^\.{0,2}\/|^--?\w/.test(name));
-    if (known.size >= schema.columns.length && !isEntry) return { names, separator, line };
+    if (knownFields.size >= schema.columns.length && !isEntry) return { names, separator, line };
   }
   return null;
 }
@@ -269,13 +277,13 @@ function parseRowUnderHeader<Field extends string>(
   // Repeated tabs may only be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
     values.length === headings.length;
-  const [columns, found] = isAligned ? [headings, values] : [names, cells];
+  const [columns, columnValues] = isAligned ? [headings, values] : [names, cells];
   if (schema.isRestVerbatim && !isAligned) {
     const text = separator === "\t" ? row.untrimmed : row.text;
     return verbatimFields(names, splitFirstCells(text, separator, names.length), row.line);
   }
-  const fields = columns.map((name, i) => ({ name, value: found[i] ?? "", line: row.line }));
-  return withRest(fields, found.slice(columns.length), schema);
+  const fields = columns.map((name, i) => ({ name, value: columnValues[i] ?? "", line: row.line }));
+  return appendExtraCells(fields, columnValues.slice(columns.length), schema);
 }
 
 function rowCells({ text, untrimmed }: Row, separator: Separator): readonly string[] {
@@ -294,17 +302,21 @@ export function parseHeaderlessRow<Field extends string>(
   const separator = detectSeparator(text, columns.length);
   if (schema.isRestVerbatim) {
     // If all cells are quoted, a spreadsheet added the last cell's quotes too.
-    const between = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
-    return verbatimFields(columns, splitFirstCells(text, between, columns.length), line);
+    const cellSeparator = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
+    return verbatimFields(columns, splitFirstCells(text, cellSeparator, columns.length), line);
   }
   const cells = nonEmptyCells(text, separator);
   const isNamed = (cell: string) => parseNamedField(cell, line, schema, NAMED_CELL) !== null;
-  const named = cells.filter(isNamed);
-  const plain = cells.filter((cell) => !isNamed(cell));
-  const pair = columns.length === 2 && named.length < 2 ? splitPair(text) : null;
+  const namedCells = cells.filter(isNamed);
+  const positionalCells = cells.filter((cell) => !isNamed(cell));
+  const pair = columns.length === 2 && namedCells.length < 2 ? splitPair(text) : null;
   if (pair !== null) return columns.map((name, i) => ({ name, value: pair[i]!, line }));
-  const fields = columns.map((name, i) => ({ name, value: plain[i] ?? "", line }));
-  return withRest(fields, [...plain.slice(columns.length), ...named], schema);
+  const fields = columns.map((name, i) => ({ name, value: positionalCells[i] ?? "", line }));
+  return appendExtraCells(
+    fields,
+    [...positionalCells.slice(columns.length), ...namedCells],
+    schema,
+  );
 }
 
 function verbatimFields(
@@ -316,31 +328,31 @@ function verbatimFields(
 }
 
 /** Appends extra cells to the last field, except that `name=value` cells become separate fields. */
-function withRest<Field extends string>(
+function appendExtraCells<Field extends string>(
   fields: readonly RawField[],
   cells: readonly string[],
   schema: FileSchema<Field>,
 ): readonly RawField[] {
   const { name, value, line } = fields.at(-1)!;
-  const named: RawField[] = [];
+  const namedFields: RawField[] = [];
   const rest = [value];
-  for (const cell of cells.flatMap((each) => nonEmptyCells(each, " "))) {
+  for (const cell of cells.flatMap((extraCell) => nonEmptyCells(extraCell, " "))) {
     const field = parseNamedField(cell, line, schema, NAMED_CELL);
-    if (field !== null) named.push(field);
+    if (field !== null) namedFields.push(field);
     else rest.push(cell);
   }
-  return [...fields.slice(0, -1), { name, value: rest.join(" "), line }, ...named];
+  return [...fields.slice(0, -1), { name, value: rest.join(" "), line }, ...namedFields];
 }
 
 /**
  * Detects the separator: a bar, a comma or a semicolon, unless it occurs inside a value of a
  * space-separated row.
  */
-function detectSeparator(text: string, columns: number): Separator {
-  const isBetween = (separator: Separator) => {
+function detectSeparator(text: string, columnCount: number): Separator {
+  const separatesColumns = (separator: Separator) => {
     const values = nonEmptyCells(text, separator);
-    return values.length >= columns &&
-      values.slice(0, columns - 1).every((value) => !/\s/.test(value));
+    return values.length >= columnCount &&
+      values.slice(0, columnCount - 1).every((value) => !/\s/.test(value));
   };
-  return (["|", ";", ","] as const).find(isBetween) ?? " ";
+  return (["|", ";", ","] as const).find(separatesColumns) ?? " ";
 }

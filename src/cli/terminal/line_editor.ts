@@ -38,7 +38,7 @@ export interface LineEditorOptions extends LineEditorEvents {
 }
 
 /** The layout that was last drawn. */
-interface Painted extends InputLayout {
+interface DrawnLayout extends InputLayout {
   readonly columns: number;
 }
 
@@ -47,19 +47,18 @@ export class LineEditor implements Footer {
   readonly #terminal: Terminal;
   readonly #options: LineEditorOptions;
   readonly #readline: Interface;
-  readonly #onKeypress = (sequence: string | undefined, key: Key) => this.#press(sequence, key);
-  readonly #onResize = () => this.#refreshSoon();
+  readonly #onKeypress = (sequence: string | undefined, key: Key) => this.#handleKey(sequence, key);
+  readonly #updateResizeListener = () => this.#scheduleRefresh();
   readonly #onInputEnd = () => this.#readline.close();
   /**
    * Printable characters not yet passed to readline. Pasted text is batched, because readline
    * processes the whole line on each write.
    */
-  #text = "";
-  #painted: Painted | null = null;
-  #isRefreshing = false;
+  #pendingText = "";
+  #drawnLayout: DrawnLayout | null = null;
+  #isRefreshScheduled = false;
   #isClosed = false;
-  /** Whether readline has closed. */
-  #hasEnded = false;
+  #isReadlineClosed = false;
 
   /** Puts the terminal into raw mode and shows the prompt. */
   constructor(terminal: Terminal, options: LineEditorOptions) {
@@ -73,11 +72,11 @@ export class LineEditor implements Footer {
       historySize: HISTORY_LINES,
       removeHistoryDuplicates: true,
     });
-    this.#readline.on("line", (line) => this.#enter(line));
+    this.#readline.on("line", (line) => this.#submitLine(line));
     this.#readline.on("SIGINT", onInterrupt);
     this.#readline.on("SIGTSTP", () => this.#suspend());
     this.#readline.on("close", () => {
-      this.#hasEnded = true;
+      this.#isReadlineClosed = true;
       if (!this.#isClosed) onEnd();
     });
     terminal.runInOrder(() => this.#setRawMode(true));
@@ -86,15 +85,15 @@ export class LineEditor implements Footer {
     input.resume();
     input.on("end", this.#onInputEnd);
     input.on("error", this.#onInputEnd);
-    onResize("add", this.#onResize);
+    updateResizeListener("add", this.#updateResizeListener);
     terminal.setFooter(this);
   }
 
   erase(): string {
-    if (this.#painted === null) return "";
-    const up = rowsAboveCursor(this.#painted, this.#terminal.width);
-    this.#painted = null;
-    return `\r${up === 0 ? "" : `\x1b[${up}A`}\x1b[J`;
+    if (this.#drawnLayout === null) return "";
+    const rowsUp = rowsAboveCursor(this.#drawnLayout, this.#terminal.width);
+    this.#drawnLayout = null;
+    return `\r${rowsUp === 0 ? "" : `\x1b[${rowsUp}A`}\x1b[J`;
   }
 
   draw(): string {
@@ -102,12 +101,15 @@ export class LineEditor implements Footer {
     const { line, cursor } = this.#readline;
     const columns = this.#terminal.width;
     const layout = layOutInput(prompt, line, cursor, columns);
-    this.#painted = { ...layout, columns };
+    this.#drawnLayout = { ...layout, columns };
     const { rows, cursorRow, cursorColumn } = layout;
-    const [first = "", ...others] = rows;
-    const head = first.startsWith(prompt) ? paint(prompt) + first.slice(prompt.length) : first;
-    const up = rows.length - 1 - cursorRow;
-    return [head, ...others].join("\r\n") + (up === 0 ? "" : `\x1b[${up}A`) + "\r" +
+    const [first = "", ...laterRows] = rows;
+    const paintedFirstRow = first.startsWith(prompt)
+      ? paint(prompt) + first.slice(prompt.length)
+      : first;
+    const rowsUp = rows.length - 1 - cursorRow;
+    return [paintedFirstRow, ...laterRows].join("\r\n") + (rowsUp === 0 ? "" : `\x1b[${rowsUp}A`) +
+      "\r" +
       (cursorColumn === 0 ? "" : `\x1b[${cursorColumn}C`);
   }
 
@@ -115,7 +117,7 @@ export class LineEditor implements Footer {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    onResize("remove", this.#onResize);
+    updateResizeListener("remove", this.#updateResizeListener);
     this.#terminal.setFooter(null);
     this.#readline.close();
     this.#terminal.runInOrder(() => {
@@ -127,16 +129,16 @@ export class LineEditor implements Footer {
     });
   }
 
-  #press(sequence: string | undefined, key: Key): void {
+  #handleKey(sequence: string | undefined, key: Key): void {
     if (this.#isClosed) {
-      // In raw mode, Ctrl-C is still a key.
+      // The terminal is still in raw mode, so Ctrl-C arrives as a key and not as a signal.
       if (key.ctrl && key.name === "c") Deno.kill(Deno.pid, "SIGINT");
       return;
     }
     if (isPrintable(sequence, key)) {
-      // All characters of one read arrive in the same turn of the event loop.
-      if (this.#text === "") queueMicrotask(() => this.#flush());
-      this.#text += sequence;
+      // All characters of one read arrive before the next microtask runs.
+      if (this.#pendingText === "") queueMicrotask(() => this.#flush());
+      this.#pendingText += sequence;
     } else {
       this.#flush();
       this.#write(sequence, key);
@@ -144,16 +146,16 @@ export class LineEditor implements Footer {
   }
 
   #flush(): void {
-    const text = this.#text;
-    this.#text = "";
+    const text = this.#pendingText;
+    this.#pendingText = "";
     if (text !== "") this.#write(text);
   }
 
   /** Passes text or a key to readline. */
   #write(text: string | undefined, key?: Key): void {
-    if (this.#isClosed || this.#hasEnded) return;
+    if (this.#isClosed || this.#isReadlineClosed) return;
     this.#readline.write(text as string, key);
-    this.#refreshSoon();
+    this.#scheduleRefresh();
   }
 
   /**
@@ -168,7 +170,7 @@ export class LineEditor implements Footer {
     }
   }
 
-  #enter(line: string): void {
+  #submitLine(line: string): void {
     if (this.#isClosed) return;
     // The line has left the editor, so the screen is out of date.
     this.#terminal.refreshFooter();
@@ -176,11 +178,11 @@ export class LineEditor implements Footer {
   }
 
   /** Coalesces redraws, so that pasted text is drawn once. */
-  #refreshSoon(): void {
-    if (this.#isRefreshing) return;
-    this.#isRefreshing = true;
+  #scheduleRefresh(): void {
+    if (this.#isRefreshScheduled) return;
+    this.#isRefreshScheduled = true;
     setTimeout(() => {
-      this.#isRefreshing = false;
+      this.#isRefreshScheduled = false;
       if (!this.#isClosed) this.#terminal.refreshFooter();
     });
   }
@@ -211,15 +213,15 @@ function isPrintable(sequence: string | undefined, { ctrl, meta }: Key): sequenc
 }
 
 /** Returns the cursor's row, allowing for rows that rewrapped when the terminal became narrower. */
-function rowsAboveCursor(painted: Painted, columns: number): number {
-  const { rows, cursorRow, cursorColumn } = painted;
-  if (columns >= painted.columns) return cursorRow;
-  const above = rows.slice(0, cursorRow)
+function rowsAboveCursor(drawnLayout: DrawnLayout, columns: number): number {
+  const { rows, cursorRow, cursorColumn } = drawnLayout;
+  if (columns >= drawnLayout.columns) return cursorRow;
+  const rowsAbove = rows.slice(0, cursorRow)
     .reduce((sum, row) => sum + Math.max(1, Math.ceil(displayWidth(row) / columns)), 0);
-  return above + Math.floor(cursorColumn / columns);
+  return rowsAbove + Math.floor(cursorColumn / columns);
 }
 
-function onResize(change: "add" | "remove", listener: () => void): void {
+function updateResizeListener(change: "add" | "remove", listener: () => void): void {
   if (Deno.build.os === "windows") return; // Windows has no SIGWINCH; the next key redraws.
   if (change === "add") Deno.addSignalListener("SIGWINCH", listener);
   else Deno.removeSignalListener("SIGWINCH", listener);

@@ -34,25 +34,25 @@ export class LineReader {
   readonly #transcoder = new Transcoder("mark");
   readonly #buffer = new Uint8Array(BUFFER_BYTES);
   /** Text that was read but not yet returned. */
-  #rest = "";
-  readonly #lengthMax: number;
-  /** The line that {@linkcode LineReader.next} is collecting, at most `#lengthMax` long. */
+  #unreadText = "";
+  readonly #maxLength: number;
+  /** The line that {@linkcode LineReader.next} is assembling, at most `#maxLength` long. */
   #line = "";
-  #ended = false;
+  #isAtEnd = false;
   /** Whether the input may use a bare CR as its line ending, because no LF has been seen yet. */
   #mayEndInCr: boolean;
-  #pending: Promise<number | null> | undefined;
+  #pendingRead: Promise<number | null> | undefined;
 
   /** The reader must be the source's only consumer. */
   constructor(
     source: ByteSource,
-    lengthMax = LINE_LENGTH_MAX,
+    maxLength = LINE_LENGTH_MAX,
     decoder: StreamDecoder = new TextDecoder(),
   ) {
     this.#mayEndInCr = decoder !== BYTE_DECODER; // Raw bytes are passed on unchanged.
     this.#source = source;
     this.#decoder = decoder;
-    this.#lengthMax = lengthMax;
+    this.#maxLength = maxLength;
   }
 
   /**
@@ -64,17 +64,17 @@ export class LineReader {
    */
   async next(signal?: AbortSignal): Promise<string | null> {
     for (;;) {
-      const end = this.#rest.indexOf("\n");
-      this.#collect(end < 0 ? this.#rest : this.#rest.slice(0, end));
-      this.#rest = end < 0 ? "" : this.#rest.slice(end + 1);
-      if (end >= 0) return this.#take();
-      if (this.#ended && this.#mayEndInCr && this.#line.length < this.#lengthMax) {
+      const end = this.#unreadText.indexOf("\n");
+      this.#appendToLine(end < 0 ? this.#unreadText : this.#unreadText.slice(0, end));
+      this.#unreadText = end < 0 ? "" : this.#unreadText.slice(end + 1);
+      if (end >= 0) return this.#takeLine();
+      if (this.#isAtEnd && this.#mayEndInCr && this.#line.length < this.#maxLength) {
         this.#mayEndInCr = false;
-        this.#rest = this.#line.replaceAll("\r", "\n");
+        this.#unreadText = this.#line.replaceAll("\r", "\n");
         this.#line = "";
         continue;
       }
-      if (this.#ended) return this.#line === "" ? null : this.#take();
+      if (this.#isAtEnd) return this.#line === "" ? null : this.#takeLine();
       if (!await this.#fill(signal)) return null;
     }
   }
@@ -82,26 +82,26 @@ export class LineReader {
   /** Waits for more input or its end. Returns false if the signal is aborted first. */
   async #fill(signal: AbortSignal | undefined): Promise<boolean> {
     if (signal?.aborted) return false;
-    this.#pending ??= this.#source.read(this.#buffer);
-    const size = await unlessAborted(this.#pending, signal);
-    if (size === undefined) return false;
-    this.#pending = undefined;
-    if (size === null) {
-      this.#ended = true;
-      this.#rest += this.#decoder.decode(this.#transcoder.end(), { stream: true }) +
+    this.#pendingRead ??= this.#source.read(this.#buffer);
+    const bytesRead = await unlessAborted(this.#pendingRead, signal);
+    if (bytesRead === undefined) return false;
+    this.#pendingRead = undefined;
+    if (bytesRead === null) {
+      this.#isAtEnd = true;
+      this.#unreadText += this.#decoder.decode(this.#transcoder.end(), { stream: true }) +
         this.#decoder.decode();
     } else {
-      const bytes = this.#transcoder.push(this.#buffer.subarray(0, size));
-      this.#rest += this.#decoder.decode(bytes, { stream: true });
+      const bytes = this.#transcoder.push(this.#buffer.subarray(0, bytesRead));
+      this.#unreadText += this.#decoder.decode(bytes, { stream: true });
     }
     return true;
   }
 
-  #collect(text: string): void {
-    this.#line += text.slice(0, this.#lengthMax - this.#line.length);
+  #appendToLine(text: string): void {
+    this.#line += text.slice(0, this.#maxLength - this.#line.length);
   }
 
-  #take(): string {
+  #takeLine(): string {
     const line = this.#line.replace(/\r$/, "");
     this.#line = "";
     this.#mayEndInCr = false;
@@ -116,14 +116,14 @@ export async function unlessAborted<T>(
 ): Promise<T | undefined> {
   if (signal === undefined) return await promise;
   const { promise: aborted, resolve } = Promise.withResolvers<undefined>();
-  const stop = () => {
+  const onAbort = () => {
     promise.catch(() => {}); // The next reader will get the error.
     resolve(undefined);
   };
-  signal.addEventListener("abort", stop, { once: true });
+  signal.addEventListener("abort", onAbort, { once: true });
   try {
     return await Promise.race([promise, aborted]);
   } finally {
-    signal.removeEventListener("abort", stop);
+    signal.removeEventListener("abort", onAbort);
   }
 }

@@ -3,17 +3,17 @@
 import { type Footer, Terminal } from "./terminal.ts";
 
 /** Used if the terminal doesn't report its height. */
-const HEIGHT_DEFAULT = 24;
+const DEFAULT_HEIGHT = 24;
 
-/** Disable and enable line wrapping, so that each line takes exactly one row. */
-const NO_WRAP = "\x1b[?7l";
-const WRAP = "\x1b[?7h";
+/** Wrapping is disabled while the panel is drawn, so that each line takes exactly one row. */
+const DISABLE_WRAP = "\x1b[?7l";
+const ENABLE_WRAP = "\x1b[?7h";
 
 export class LivePanel implements Footer {
   readonly #terminal: Terminal;
   #text = "";
   /** The number of rows drawn above the cursor. */
-  #rows = 0;
+  #drawnRowCount = 0;
 
   /** Whether stdout is human-readable and goes to a terminal that can move its cursor. */
   static isSupported(terminal: Terminal): boolean {
@@ -38,8 +38,8 @@ export class LivePanel implements Footer {
   }
 
   erase(): string {
-    const rows = this.#rows;
-    this.#rows = 0;
+    const rows = this.#drawnRowCount;
+    this.#drawnRowCount = 0;
     return rows === 0 ? "" : `\r\x1b[${rows}A\x1b[J`;
   }
 
@@ -47,12 +47,12 @@ export class LivePanel implements Footer {
     if (this.#text === "") return "";
     const lines = this.#text.split("\n");
     // Rows that scroll off the screen couldn't be erased.
-    const maxRows = Math.max(2, height() - 1);
+    const maxRows = Math.max(2, terminalHeight() - 1);
     if (lines.length > maxRows) {
       lines.splice(maxRows - 1, Infinity, `and ${lines.length - maxRows + 1} more lines`);
     }
-    this.#rows = lines.length;
-    return `${NO_WRAP}${lines.join("\n")}${WRAP}\n`;
+    this.#drawnRowCount = lines.length;
+    return `${DISABLE_WRAP}${lines.join("\n")}${ENABLE_WRAP}\n`;
   }
 }
 
@@ -76,10 +76,10 @@ export function captureOutput(
   return text;
 }
 
-function height(): number {
+function terminalHeight(): number {
   try {
-    return Deno.consoleSize().rows || HEIGHT_DEFAULT;
+    return Deno.consoleSize().rows || DEFAULT_HEIGHT;
   } catch {
-    return HEIGHT_DEFAULT;
+    return DEFAULT_HEIGHT;
   }
 }

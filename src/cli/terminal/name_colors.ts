@@ -1,5 +1,6 @@
 /**
- * Assigns a color to each name. Unless names collide, it is the same in every process and session.
+ * Assigns a color to each name. A name has the same color in every process and session, unless two
+ * names collide.
  */
 
 import { styleText } from "node:util";
@@ -22,22 +23,24 @@ const COLORS = [
 
 /** If two names hash to one color, the later name gets the next free one. */
 export class NameColors {
-  readonly #byName = new Map<string, number>();
+  readonly #colorIndexByName = new Map<string, number>();
 
   /** Assigns colors to new names, in the given order. */
   assign(names: readonly string[]): void {
     for (const name of names) {
-      if (this.#byName.has(name)) continue;
-      const taken = new Set(this.#byName.values());
-      const preferred = hash(name) % COLORS.length;
-      const free = COLORS.map((_, i) => (preferred + i) % COLORS.length).find((i) => !taken.has(i));
-      this.#byName.set(name, free ?? preferred);
+      if (this.#colorIndexByName.has(name)) continue;
+      const usedIndexes = new Set(this.#colorIndexByName.values());
+      const preferredIndex = hashName(name) % COLORS.length;
+      const freeIndex = COLORS.map((_, i) => (preferredIndex + i) % COLORS.length).find((i) =>
+        !usedIndexes.has(i)
+      );
+      this.#colorIndexByName.set(name, freeIndex ?? preferredIndex);
     }
   }
 
   /** Returns the text in bold and in the name's color. */
   paint(text: string, name: string): string {
-    const color = COLORS[this.#byName.get(name) ?? hash(name) % COLORS.length]!;
+    const color = COLORS[this.#colorIndexByName.get(name) ?? hashName(name) % COLORS.length]!;
     return styleText(["bold", color], text, { validateStream: false });
   }
 }
@@ -46,7 +49,7 @@ export class NameColors {
  * FNV-1a over code points, with a final mix so that names differing only in their last letter
  * spread over all colors.
  */
-function hash(name: string): number {
+function hashName(name: string): number {
   let mixed = fnv1a(Array.from(name, (character) => character.codePointAt(0)!));
   mixed = Math.imul(mixed ^ (mixed >>> 15), 0x2c1b3c6d);
   return (mixed ^ (mixed >>> 13)) >>> 0;

@@ -23,8 +23,8 @@ const outputs = new WeakMap<Streams, Output>();
 
 export class Output {
   readonly #streams: Streams;
-  readonly #closed = new AbortController();
-  #isWatched = false;
+  readonly #closeController = new AbortController();
+  #isCloseWatched = false;
   readonly #encoder = new TextEncoder();
   /** Sinks whose reader has gone. Further output to them is dropped. */
   readonly #closedSinks = new Set<ByteSink>();
@@ -55,8 +55,8 @@ export class Output {
    * closed. A command that watches this signal then exits with the code for SIGPIPE or SIGHUP.
    */
   get closed(): AbortSignal {
-    this.#isWatched = true;
-    return this.#closed.signal;
+    this.#isCloseWatched = true;
+    return this.#closeController.signal;
   }
 
   /**
@@ -64,8 +64,8 @@ export class Output {
    * lost its reader.
    */
   exitCode(code: number): number {
-    const { aborted, reason } = this.#closed.signal;
-    if (!aborted || !this.#isWatched || code > 128) return code;
+    const { aborted, reason } = this.#closeController.signal;
+    if (!aborted || !this.#isCloseWatched || code > 128) return code;
     return 128 + (reason === HANG_UP ? SIGHUP : SIGPIPE);
   }
 
@@ -76,7 +76,7 @@ export class Output {
 
   /** Records that the terminal was closed. */
   hangUp(): void {
-    this.#closed.abort(HANG_UP);
+    this.#closeController.abort(HANG_UP);
   }
 
   /**
@@ -103,7 +103,7 @@ export class Output {
     try {
       if (!writeFully(sink, bytes)) this.#closeSink(sink);
     } catch (error) {
-      this.#fail(sink, error);
+      this.#handleWriteError(sink, error);
       this.#throwPendingError();
     }
   }
@@ -133,18 +133,18 @@ export class Output {
    */
   async drain(timeoutMs?: Millis): Promise<boolean> {
     const queues = new Set(this.#queues.values());
-    const all = await Promise.all(Array.from(queues, (queue) => queue.drain(timeoutMs)));
+    const results = await Promise.all(Array.from(queues, (queue) => queue.drain(timeoutMs)));
     this.#throwPendingError();
-    return all.every((isWritten) => isWritten);
+    return results.every((isWritten) => isWritten);
   }
 
   #getQueue(sink: ByteSink): OutputQueue {
-    const known = this.#queues.get(sink);
-    if (known !== undefined) return known;
-    const [other] = this.#queues.values();
+    const existingQueue = this.#queues.get(sink);
+    if (existingQueue !== undefined) return existingQueue;
+    const [otherSinkQueue] = this.#queues.values();
     // Share one queue if a reader may see both streams, to preserve their order.
-    const queue = other !== undefined && this.#isMerged !== false
-      ? other
+    const queue = otherSinkQueue !== undefined && this.#isMerged !== false
+      ? otherSinkQueue
       : new OutputQueue((sink, bytes) => this.#deliver(sink, bytes));
     this.#queues.set(sink, queue);
     return queue;
@@ -155,17 +155,17 @@ export class Output {
     try {
       if (!await writeFullyAsync(sink, bytes)) this.#closeSink(sink);
     } catch (error) {
-      this.#fail(sink, error);
+      this.#handleWriteError(sink, error);
     }
   }
 
   /** Records that the sink's reader has gone. */
   #closeSink(sink: ByteSink, reason?: unknown): void {
     this.#closedSinks.add(sink);
-    if (sink === this.#streams.stdout) this.#closed.abort(reason);
+    if (sink === this.#streams.stdout) this.#closeController.abort(reason);
   }
 
-  #fail(sink: ByteSink, error: unknown): void {
+  #handleWriteError(sink: ByteSink, error: unknown): void {
     if (this.isHangUp(sink, error)) this.#closeSink(sink, HANG_UP);
     else this.#pendingError = { error };
   }

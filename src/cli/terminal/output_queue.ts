@@ -16,8 +16,8 @@ const CHUNK_BYTES = 4096;
  */
 const MAX_BATCH_DELAY_MS = 8;
 /**
- * After this many writes, the queue probes whether a delay would batch more. It won't if the
- * program waits for each write before it prints again.
+ * After this many writes, the queue tests whether a delay improves batching. A delay doesn't help
+ * if the program waits for each write before it prints again.
  */
 const PROBE_AFTER_WRITES = 100;
 
@@ -36,17 +36,17 @@ export class OutputQueue {
   #entries: (Chunk | (() => void))[] = [];
   #isWriting = false;
   /** The total bytes queued so far, and how many of them have been written or dropped. */
-  #put = 0;
-  #done = 0;
+  #enqueuedBytes = 0;
+  #completedBytes = 0;
   #progress = Promise.withResolvers<void>();
   /** How long to delay the next write, for batching. */
   #batchDelayMs = 0;
   /**
    * Ends the delay early, because a chunk is full or a caller is waiting for the queue to drain.
    */
-  #endDelay = () => {};
-  #writes = 0;
-  #texts = 0;
+  #cancelDelay = () => {};
+  #writeCount = 0;
+  #enqueueCount = 0;
 
   /** `write` must not reject. */
   constructor(write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>) {
@@ -55,14 +55,14 @@ export class OutputQueue {
 
   /** The number of queued bytes. */
   get size(): number {
-    return this.#put - this.#done;
+    return this.#enqueuedBytes - this.#completedBytes;
   }
 
   /** Appends a copy of the bytes. */
   put(sink: ByteSink, bytes: Uint8Array): void {
     const last = this.#entries.at(-1);
-    const isOpen = typeof last === "object" && last.sink === sink;
-    if (isOpen && last.length + bytes.length <= last.bytes.length) {
+    const isSameSink = typeof last === "object" && last.sink === sink;
+    if (isSameSink && last.length + bytes.length <= last.bytes.length) {
       last.bytes.set(bytes, last.length);
       last.length += bytes.length;
     } else {
@@ -73,10 +73,10 @@ export class OutputQueue {
       chunk.set(bytes);
       this.#entries.push({ sink, bytes: chunk, length: bytes.length });
     }
-    this.#put += bytes.length;
-    this.#texts++;
-    if (!this.#isWriting) void this.#run();
-    else if (this.size >= CHUNK_BYTES) this.#endDelay();
+    this.#enqueuedBytes += bytes.length;
+    this.#enqueueCount++;
+    if (!this.#isWriting) void this.#writeLoop();
+    else if (this.size >= CHUNK_BYTES) this.#cancelDelay();
   }
 
   /** Runs an action after everything queued so far, or immediately if the queue is idle. */
@@ -90,27 +90,27 @@ export class OutputQueue {
    * `timeoutMs`.
    */
   async drain(timeoutMs: Millis = Infinity): Promise<boolean> {
-    this.#endDelay();
-    const end = this.#put;
-    while (this.#done < end) {
-      const before = this.#done;
+    this.#cancelDelay();
+    const targetBytes = this.#enqueuedBytes;
+    while (this.#completedBytes < targetBytes) {
+      const completedBefore = this.#completedBytes;
       const progress = this.#progress.promise;
       await (timeoutMs === Infinity ? progress : waitAtMost(timeoutMs, progress));
-      if (this.#done === before) return false;
+      if (this.#completedBytes === completedBefore) return false;
     }
     return true;
   }
 
   /** Resolves once at most `bytes` are queued. */
   async drainTo(bytes: number): Promise<void> {
-    this.#endDelay();
+    this.#cancelDelay();
     while (this.size > bytes) await this.#progress.promise;
   }
 
-  async #run(): Promise<void> {
+  async #writeLoop(): Promise<void> {
     this.#isWriting = true;
     while (this.#entries.length > 0) {
-      if (++this.#writes % PROBE_AFTER_WRITES === 0) this.#batchDelayMs ||= 1;
+      if (++this.#writeCount % PROBE_AFTER_WRITES === 0) this.#batchDelayMs ||= 1;
       if (this.#batchDelayMs > 0) await this.#waitForBatch();
       // Swap the array, because shifting entries off a long one takes quadratic time.
       const entries = this.#entries;
@@ -122,7 +122,7 @@ export class OutputQueue {
         }
         const { sink, bytes, length } = entry;
         await this.#write(sink, bytes.subarray(0, length));
-        this.#done += length;
+        this.#completedBytes += length;
         this.#progress.resolve();
         this.#progress = Promise.withResolvers();
       }
@@ -131,12 +131,14 @@ export class OutputQueue {
   }
 
   async #waitForBatch(): Promise<void> {
-    const before = this.#texts;
+    const countBefore = this.#enqueueCount;
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#endDelay = resolve;
+    this.#cancelDelay = resolve;
     await waitAtMost(this.#batchDelayMs, promise);
-    const more = this.#texts - before;
-    if (more === 0) this.#batchDelayMs = 0;
-    else if (more > 1) this.#batchDelayMs = Math.min(MAX_BATCH_DELAY_MS, 2 * this.#batchDelayMs);
+    const newEnqueues = this.#enqueueCount - countBefore;
+    if (newEnqueues === 0) this.#batchDelayMs = 0;
+    else if (newEnqueues > 1) {
+      this.#batchDelayMs = Math.min(MAX_BATCH_DELAY_MS, 2 * this.#batchDelayMs);
+    }
   }
 }

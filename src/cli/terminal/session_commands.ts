@@ -21,40 +21,44 @@ export interface SessionCommand<Session> {
 }
 
 export class SessionCommands<Session extends { readonly output: SessionOutput }> {
-  readonly #rows: ReadonlyMap<string, SessionCommand<Session>>;
+  readonly #commands: ReadonlyMap<string, SessionCommand<Session>>;
   readonly #ignoresCase: boolean;
 
-  /** The help lists the commands in the order of `rows`. */
+  /** The help lists the commands in the order of `commands`. */
   constructor(
-    rows: Readonly<Record<string, SessionCommand<Session>>>,
+    commands: Readonly<Record<string, SessionCommand<Session>>>,
     { ignoresCase = false } = {},
   ) {
-    this.#rows = new Map(Object.entries(rows));
+    this.#commands = new Map(Object.entries(commands));
     this.#ignoresCase = ignoresCase;
   }
 
   /** The syntax of each command, such as `add NAME`. */
   get usages(): readonly string[] {
     return Array.from(
-      this.#rows,
-      ([name, { takes }]) => takes === undefined ? name : `${name} ${takes}`,
+      this.#commands,
+      ([name, { takes: argumentSyntax }]) =>
+        argumentSyntax === undefined ? name : `${name} ${argumentSyntax}`,
     );
   }
 
   /** One line of help for each command. */
   get help(): readonly string[] {
     const { usages } = this;
-    const columns = Math.max(...usages.map((each) => each.length)) + 2;
-    return Array.from(this.#rows.values(), ({ does }, i) => usages[i]!.padEnd(columns) + does);
+    const columns = Math.max(...usages.map((usage) => usage.length)) + 2;
+    return Array.from(
+      this.#commands.values(),
+      ({ does: description }, i) => usages[i]!.padEnd(columns) + description,
+    );
   }
 
   find(word: string): SessionCommand<Session> | undefined {
-    return this.#rows.get(word);
+    return this.#commands.get(word);
   }
 
   /** Returns the closest command to a misspelt name, if any. */
   similar(word: string): string | undefined {
-    return findSimilar(word, [...this.#rows.keys()], { maxDistance: 2 })[0];
+    return findSimilar(word, [...this.#commands.keys()], { maxDistance: 2 })[0];
   }
 
   /** Runs the command in a line, or reports why it is invalid. */
@@ -77,10 +81,10 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
 
   /** Returns the error message for an unknown command. */
   describeUnknown(word: string): string {
-    const similar = this.similar(word);
-    const hint = similar === undefined || similar === word
+    const suggestion = this.similar(word);
+    const hint = suggestion === undefined || suggestion === word
       ? `use ${this.usages.join(", ")}`
-      : `did you mean ${similar}?`;
+      : `did you mean ${suggestion}?`;
     return `no command ${quote(word)}: ${hint}`;
   }
 }

@@ -16,7 +16,7 @@ export class SessionOutput {
   protected readonly colors = new NameColors();
   /** Buffers frequent lines, to avoid one write for each. Any event flushes them first. */
   protected readonly lines = new LineBuffer();
-  #refused = 0;
+  #refusedCount = 0;
 
   constructor(terminal: Terminal, self: string) {
     this.terminal = terminal;
@@ -26,7 +26,7 @@ export class SessionOutput {
 
   /** The number of rejected commands. */
   get refused(): number {
-    return this.#refused;
+    return this.#refusedCount;
   }
 
   /** Reports a successful command. With an empty summary, only the JSON event is printed. */
@@ -38,7 +38,7 @@ export class SessionOutput {
 
   /** Reports a rejected command. */
   refuse(command: string, reason: string): void {
-    this.#refused++;
+    this.#refusedCount++;
     this.event({ event: "error", command, reason });
     this.terminal.error(`${printable(command)}: ${reason}`);
   }
@@ -68,9 +68,9 @@ export class SessionOutput {
 
   /** Formats a chat line that starts at column `indent`. */
   protected formatChatLine(name: string, text: string, indent = 0): string {
-    const head = `${printable(name)}:`;
-    const line = this.wrap(`${head} ${printable(text)}`, indent);
-    return this.interactive ? this.paint(head, name) + line.slice(head.length) : line;
+    const nameLabel = `${printable(name)}:`;
+    const line = this.wrap(`${nameLabel} ${printable(text)}`, indent);
+    return this.interactive ? this.paint(nameLabel, name) + line.slice(nameLabel.length) : line;
   }
 
   /** Wraps text if the session is interactive. */

@@ -21,10 +21,10 @@ export const LAB_TYPED = "typed";
 export const TITLE_VARIABLE = "MPCOMM_TITLE";
 
 /** The bytes that a terminal sends for Ctrl-C and Enter. */
-const END_OF_TEXT = 3;
+const CTRL_C = 3;
 const LINE_FEED = 10;
 
-const enter = Promise.withResolvers<void>();
+const enterPressed = Promise.withResolvers<void>();
 
 /**
  * Resolves at the end of standard input if a lab started this process, and otherwise never.
@@ -36,11 +36,11 @@ export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
   const buffer = new Uint8Array(64);
   try {
     for (;;) {
-      const count = await Deno.stdin.read(buffer);
-      if (count === null) return;
-      const bytes = buffer.subarray(0, count);
-      if (bytes.includes(END_OF_TEXT)) onInterrupt();
-      if (bytes.includes(LINE_FEED)) enter.resolve();
+      const bytesRead = await Deno.stdin.read(buffer);
+      if (bytesRead === null) return;
+      const bytes = buffer.subarray(0, bytesRead);
+      if (bytes.includes(CTRL_C)) onInterrupt();
+      if (bytes.includes(LINE_FEED)) enterPressed.resolve();
     }
   } catch {
     // Treat a read error as the end of the input.
@@ -52,7 +52,7 @@ export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
  * a pending call of {@linkcode stopAtEndOfInput}.
  */
 export function labEnter(): Promise<void> | null {
-  return Deno.env.get(LAB_VARIABLE) === LAB_TYPED ? enter.promise : null;
+  return Deno.env.get(LAB_VARIABLE) === LAB_TYPED ? enterPressed.promise : null;
 }
 
 /**

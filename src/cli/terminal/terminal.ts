@@ -99,8 +99,8 @@ export class Terminal {
   readonly #streams: Streams;
   readonly #output: Output;
   /** The number of dropped lines not yet reported, per sink. */
-  readonly #omitted = new Map<ByteSink, number>();
-  #lines: LineReader | undefined;
+  readonly #droppedLines = new Map<ByteSink, number>();
+  #lineReader: LineReader | undefined;
   #footer: Footer | null = null;
   /** The progress text on the screen. It has a line to itself. */
   #progress = "";
@@ -250,16 +250,16 @@ export class Terminal {
    */
   progress(text: string): void {
     const { stderr } = this.#streams;
-    if (this.quiet || !stderr.isTerminal() || this.#isLog(stderr)) return;
+    if (this.quiet || !stderr.isTerminal() || this.#isJsonLog(stderr)) return;
     if (text === this.#progress) return;
     this.#clearProgress();
     if (text === "" || this.#output.queuedBytes(stderr) > HIGH_WATER_BYTES) return;
-    const waitForRoom = this.width - 1;
+    const maxWidth = this.width - 1;
     const line = [...oneLine(text)];
-    const cut = line.length <= waitForRoom
+    const truncated = line.length <= maxWidth
       ? line.join("")
-      : `${line.slice(0, waitForRoom - 1).join("")}…`;
-    this.#emit(stderr, cut);
+      : `${line.slice(0, maxWidth - 1).join("")}…`;
+    this.#emit(stderr, truncated);
     this.#progress = text;
   }
 
@@ -272,15 +272,15 @@ export class Terminal {
   async ask(question: string, signal?: AbortSignal): Promise<string | null> {
     const { stdin } = this.#streams;
     const isStdinTerminal = stdin.isTerminal();
-    const isStdoutTerminal = isStdinTerminal || !this.quiet;
-    if (this.#isLog(this.#textStream)) {
-      if (isStdoutTerminal) this.#printLine(this.#textStream, question);
+    const isQuestionShown = isStdinTerminal || !this.quiet;
+    if (this.#isJsonLog(this.#textStream)) {
+      if (isQuestionShown) this.#printLine(this.#textStream, question);
       return await this.nextLine(signal);
     }
-    if (isStdoutTerminal) this.#emit(this.#textStream, `${question} `);
+    if (isQuestionShown) this.#emit(this.#textStream, `${question} `);
     const answer = await this.nextLine(signal);
     // The terminal echoes a typed line, but not a script's answer or the end of the input.
-    if (isStdoutTerminal && (!isStdinTerminal || answer === null)) {
+    if (isQuestionShown && (!isStdinTerminal || answer === null)) {
       this.#emit(this.#textStream, `${answer ?? ""}\n`);
     }
     return answer;
@@ -292,9 +292,9 @@ export class Terminal {
    * @returns Null at the end of stdin, or if the signal is aborted.
    */
   async nextLine(signal?: AbortSignal): Promise<string | null> {
-    this.#lines ??= new LineReader(this.#streams.stdin);
+    this.#lineReader ??= new LineReader(this.#streams.stdin);
     try {
-      const line = await this.#lines.next(signal);
+      const line = await this.#lineReader.next(signal);
       if (line === null && !signal?.aborted) this.checkInput();
       if (line?.includes("\uFFFD")) {
         this.warn("a line of stdin has characters that aren't valid UTF-8");
@@ -336,28 +336,28 @@ export class Terminal {
   #printProblem(level: "warn" | "error", text: string): void {
     const { stderr } = this.#streams;
     const line = redactLogins(oneLine(text));
-    if (this.#isLog(stderr)) return this.#printLine(stderr, line, level);
+    if (this.#isJsonLog(stderr)) return this.#printLine(stderr, line, level);
     const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
     this.#printLine(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);
   }
 
   /** Prints a line, as a JSON record if the stream is a log. */
   #printLine(stream: ByteSink & MaybeTerminal, text: string, level: Level = "info"): void {
-    this.#emit(stream, `${this.#isLog(stream) ? this.#record(level, text) : text}\n`);
+    this.#emit(stream, `${this.#isJsonLog(stream) ? this.#formatLogRecord(level, text) : text}\n`);
   }
 
   /** Whether the stream carries JSON log records. */
-  #isLog(stream: MaybeTerminal): boolean {
+  #isJsonLog(stream: MaybeTerminal): boolean {
     return this.#logFormat === "json" && stream === this.#streams.stderr;
   }
 
-  #record(level: Level, message: string): string {
+  #formatLogRecord(level: Level, message: string): string {
     const time = new Date().toISOString();
     return JSON.stringify({ time, level, command: this.#command, message });
   }
 
   #isColored(stream: MaybeTerminal): boolean {
-    return this.#color && stream.isTerminal() && !this.#isLog(stream);
+    return this.#color && stream.isTerminal() && !this.#isJsonLog(stream);
   }
 
   #style(stream: MaybeTerminal, style: Style, text: string): string {
@@ -375,39 +375,41 @@ export class Terminal {
     if (!this.#tryAdmit(stream, text)) return;
     const footer = this.#footer !== null && stream.isTerminal() ? this.#footer : null;
     if (footer !== null) {
-      const isStdoutTerminal = typeof text === "string" ? text : new TextDecoder().decode(text);
-      text = footer.erase() + isStdoutTerminal + footer.draw();
+      const decoded = typeof text === "string" ? text : new TextDecoder().decode(text);
+      text = footer.erase() + decoded + footer.draw();
     }
     this.#output.write(stream, text);
   }
 
   /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
   #tryAdmit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
-    const omitted = this.#omitted.get(stream);
-    if (omitted === undefined && this.#output.queuedBytes(stream) <= MAX_QUEUED_BYTES) return true;
-    this.#omitted.set(stream, (omitted ?? 0) + countLines(text));
-    if (omitted === undefined) void this.#resume(stream);
+    const droppedLines = this.#droppedLines.get(stream);
+    if (droppedLines === undefined && this.#output.queuedBytes(stream) <= MAX_QUEUED_BYTES) {
+      return true;
+    }
+    this.#droppedLines.set(stream, (droppedLines ?? 0) + countLines(text));
+    if (droppedLines === undefined) void this.#reportDroppedLines(stream);
     return false;
   }
 
   /** Reports the number of dropped lines once the queue is half empty. */
-  async #resume(stream: ByteSink & MaybeTerminal): Promise<void> {
+  async #reportDroppedLines(stream: ByteSink & MaybeTerminal): Promise<void> {
     await this.#output.drainTo(MAX_QUEUED_BYTES / 2, stream);
-    const lines = this.#omitted.get(stream)!;
-    this.#omitted.delete(stream);
+    const lines = this.#droppedLines.get(stream)!;
+    this.#droppedLines.delete(stream);
     if (lines === 0) return this.#emit(stream, "");
     const note = `[${lines} ${
       lines === 1 ? "line" : "lines"
     } dropped: the output wasn't being read]`;
-    const isData = this.json && stream === this.#streams.stdout;
-    if (isData) this.#emit(stream, `${JSON.stringify({ event: "omitted", lines })}\n`);
+    const isJsonOutput = this.json && stream === this.#streams.stdout;
+    if (isJsonOutput) this.#emit(stream, `${JSON.stringify({ event: "omitted", lines })}\n`);
     else this.#printLine(stream, note, "warn");
   }
 }
 
 function countLines(text: string | Uint8Array): number {
   let lines = 0;
-  const end = typeof text === "string" ? "\n" : 10;
-  for (let at = -1; (at = text.indexOf(end as never, at + 1)) >= 0;) lines++;
+  const newline = typeof text === "string" ? "\n" : 10;
+  for (let at = -1; (at = text.indexOf(newline as never, at + 1)) >= 0;) lines++;
   return lines;
 }

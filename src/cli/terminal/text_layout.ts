@@ -12,10 +12,10 @@ const WIDE =
 const ASCII_END = "\x7f";
 
 /** On narrower terminals, wrapping would leave about one word per line. */
-const COLUMNS_MIN = 40;
+const MIN_WRAP_COLUMNS = 40;
 
 /** The most rows of a long input line that are shown, around the cursor. */
-const ROWS_MAX = 6;
+const MAX_INPUT_ROWS = 6;
 
 // deno-lint-ignore no-control-regex
 const CONTROL = /[\u0000-\u001f\u007f]/g;
@@ -41,7 +41,7 @@ function characterWidth(character: string): number {
  * @param indent The indentation of each line. The caller prints that of the first line.
  */
 export function wrapWords(text: string, indent: number, columns: number): string {
-  if (columns < COLUMNS_MIN || indent + displayWidth(text) <= columns) return text;
+  if (columns < MIN_WRAP_COLUMNS || indent + displayWidth(text) <= columns) return text;
   let column = indent;
   return text.replace(/ +$/, "").replace(/( *)([^ ]+)/g, (part, blanks, word, offset) => {
     const width = displayWidth(word);
@@ -79,7 +79,7 @@ export function layOutInput(
   const maxWidth = Math.max(columns - 1, 2);
   const rows = [""];
   let column = 0;
-  const put = (text: string) => {
+  const append = (text: string) => {
     for (const character of text) {
       const width = characterWidth(character);
       if (column + width > maxWidth) {
@@ -90,17 +90,24 @@ export function layOutInput(
       column += width;
     }
   };
-  put(prompt);
-  put(visible(line.slice(0, cursor)));
+  append(prompt);
+  append(showControls(line.slice(0, cursor)));
   const cursorRow = rows.length - 1;
   const cursorColumn = column;
-  put(visible(line.slice(cursor)));
-  const first = Math.max(0, Math.min(cursorRow - ROWS_MAX + 2, rows.length - ROWS_MAX));
-  return { rows: rows.slice(first, first + ROWS_MAX), cursorRow: cursorRow - first, cursorColumn };
+  append(showControls(line.slice(cursor)));
+  const firstRow = Math.max(
+    0,
+    Math.min(cursorRow - MAX_INPUT_ROWS + 2, rows.length - MAX_INPUT_ROWS),
+  );
+  return {
+    rows: rows.slice(firstRow, firstRow + MAX_INPUT_ROWS),
+    cursorRow: cursorRow - firstRow,
+    cursorColumn,
+  };
 }
 
 /** Replaces each control character, such as a pasted tab, with a visible one. */
-function visible(text: string): string {
+function showControls(text: string): string {
   return text.replace(
     CONTROL,
     (c) => c === "\x7f" ? "\u2421" : String.fromCharCode(0x2400 + c.charCodeAt(0)),

@@ -16,33 +16,33 @@ import { type Address, formatAddress } from "../../base/address.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
-const PORT_MAX = 65_535;
-const ADDRESS = /^(\[[^\]]*\]|[^[\]]*):([^:]*)$/;
+const MAX_PORT = 65_535;
+const HOST_AND_PORT = /^(\[[^\]]*\]|[^[\]]*):([^:]*)$/;
 /** Strips a scheme and a trailing slash, which users copy from a browser or a config file. */
 const URL_PARTS = /^(?:(?:https?|tcp|udp):\/\/)?(.*?)\/?$/is;
-const HOSTNAME_LENGTH_MAX = 253;
+const MAX_HOSTNAME_LENGTH = 253;
 const HOSTNAME = /^(?!-)[A-Za-z0-9_-]{1,63}(?:\.[A-Za-z0-9_-]{1,63})*\.?$/;
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
 
 /**
- * Parses `HOST:PORT` or `http://HOST:PORT/`. The port is a decimal number from `portMin` to 65535.
+ * Parses `HOST:PORT` or `http://HOST:PORT/`. The port is a decimal number from `minPort` to 65535.
  * The host is a name, an IPv4 address, or an IPv6 address in brackets.
  *
  * @throws {SyntaxError} quoting the text, if it is anything else.
  */
-export function parseAddress(text: string, portMin = 0): Address {
-  const [, host, port] = ADDRESS.exec(URL_PARTS.exec(text)?.[1] ?? "") ?? [];
+export function parseAddress(text: string, minPort = 0): Address {
+  const [, host, port] = HOST_AND_PORT.exec(URL_PARTS.exec(text)?.[1] ?? "") ?? [];
   if (host === undefined || port === undefined) {
     if (text.startsWith("[") && !text.includes("]")) {
       throw new SyntaxError(`${quote(text)} has no closing bracket: expected [IPV6]:PORT`);
     }
-    const missing = /^\d+$/.test(text) ? "host" : "port";
-    throw new SyntaxError(`${quote(text)} has no ${missing}: expected HOST:PORT`);
+    const missingPart = /^\d+$/.test(text) ? "host" : "port";
+    throw new SyntaxError(`${quote(text)} has no ${missingPart}: expected HOST:PORT`);
   }
   if (host === "") throw new SyntaxError(`${quote(text)} has no host: expected HOST:PORT`);
   return {
-    host: host.startsWith("[") ? ipv6(host, text) : nameOrIpv4(host, text),
-    port: parsePort(port, portMin, text),
+    host: host.startsWith("[") ? parseIpv6(host, text) : parseNameOrIpv4(host, text),
+    port: parsePort(port, minPort, text),
   };
 }
 
@@ -51,16 +51,16 @@ export function parseAddress(text: string, portMin = 0): Address {
  *
  * @throws {SyntaxError} like {@linkcode parseAddress}.
  */
-export function parseLenientAddress(text: string, portMin = 1): Address {
+export function parseLenientAddress(text: string, minPort = 1): Address {
   const tokens = text.split(/[\s,;]+/).filter((token) => token !== "" && token !== ":");
   const port = tokens.at(-1)?.replace(/^:/, "") ?? "";
-  if (tokens.length < 2) return parseAddress(tokens[0] ?? "", portMin);
+  if (tokens.length < 2) return parseAddress(tokens[0] ?? "", minPort);
   if (tokens.length > 2 || !/^\d+$/.test(port) || /^[^:]+:\d+$/.test(tokens[0]!)) {
     throw new SyntaxError(`expected HOST:PORT, got ${quote(text)}`);
   }
   const host = tokens[0]!.replace(/(?<!:):$|\/$/, "");
   const isBareIpv6 = /^[^[/]*:[^/]*:/.test(host);
-  return parseAddress(isBareIpv6 ? `[${host}]:${port}` : `${host}:${port}`, portMin);
+  return parseAddress(isBareIpv6 ? `[${host}]:${port}` : `${host}:${port}`, minPort);
 }
 
 /**
@@ -77,7 +77,7 @@ export function parseLenientAddresses(text: string): Address[] {
     groups.at(-1)!.push(token);
   }
   if (groups.length === 1) return [parseLenientAddress(text)];
-  return distinct(groups.map((tokens) => parseLenientAddress(tokens.join(" "))));
+  return dedupeAddresses(groups.map((tokens) => parseLenientAddress(tokens.join(" "))));
 }
 
 /** A value parser for comma-separated addresses to connect to. */
@@ -90,13 +90,13 @@ export function connectAddresses(): ValueParser<"sync", readonly Address[]> {
       if (parts.length > 1 && parts.includes("")) {
         throw new SyntaxError(`${quote(text)} has an empty address: expected HOST:PORT,HOST:PORT`);
       }
-      return distinct(parts.map((part) => parseAddress(part, 1)));
+      return dedupeAddresses(parts.map((part) => parseAddress(part, 1)));
     },
     format: (addresses) => addresses.map(formatAddress).join(","),
   });
 }
 
-function distinct(addresses: readonly Address[]): Address[] {
+function dedupeAddresses(addresses: readonly Address[]): Address[] {
   return [...new Map(addresses.map((address) => [formatAddress(address), address])).values()];
 }
 
@@ -110,35 +110,35 @@ export function connectAddress(): ValueParser<"sync", Address> {
   return addressParser(1);
 }
 
-function addressParser(portMin: number) {
+function addressParser(minPort: number) {
   return valueParser({
     metavar: "HOST:PORT",
     example: "127.0.0.1:5678",
-    parse: (text) => parseAddress(text, portMin),
+    parse: (text) => parseAddress(text, minPort),
     format: formatAddress,
   });
 }
 
-function parsePort(digits: string, portMin: number, text: string): number {
+function parsePort(digits: string, minPort: number, text: string): number {
   const port = /^\d{1,5}$/.test(digits) ? Number(digits) : NaN;
-  if (port >= portMin && port <= PORT_MAX) return port;
-  throw new SyntaxError(`${quote(text)} has no port from ${portMin} to ${PORT_MAX} after the host`);
+  if (port >= minPort && port <= MAX_PORT) return port;
+  throw new SyntaxError(`${quote(text)} has no port from ${minPort} to ${MAX_PORT} after the host`);
 }
 
-function nameOrIpv4(host: string, text: string): string {
+function parseNameOrIpv4(host: string, text: string): string {
   if (host.includes(":")) {
     const hint = `write [${host}]${text.slice(host.length)}`;
     throw new SyntaxError(`${quote(text)} needs brackets around its IPv6 address: ${hint}`);
   }
-  const numeric = /^[\d.]+$/.test(host);
-  if (numeric ? IPV4.test(host) : HOSTNAME.test(host) && host.length <= HOSTNAME_LENGTH_MAX) {
+  const isNumeric = /^[\d.]+$/.test(host);
+  if (isNumeric ? IPV4.test(host) : HOSTNAME.test(host) && host.length <= MAX_HOSTNAME_LENGTH) {
     return host;
   }
   throw new SyntaxError(`${quote(host)} in ${quote(text)} is not a host name or an IP address`);
 }
 
 /** Returns the address without brackets, in the canonical form of URLs. */
-function ipv6(host: string, text: string): string {
+function parseIpv6(host: string, text: string): string {
   if (URL.canParse(`http://${host}`)) return new URL(`http://${host}`).hostname.slice(1, -1);
   throw new SyntaxError(`${quote(host)} in ${quote(text)} is not an IPv6 address`);
 }

@@ -7,10 +7,10 @@ import { valueParser } from "./value_parser.ts";
 /** Units in bits per second, largest first. */
 const UNITS = { Gbit: 1e9, Mbit: 1e6, kbit: 1e3 } as const;
 
-const FORM = /^(\d{1,9}(?:\.\d{1,6})?)([kMG]bit)(?:\/s)?$/;
+const RATE_PATTERN = /^(\d{1,9}(?:\.\d{1,6})?)([kMG]bit)(?:\/s)?$/;
 
-const MIN = "8kbit";
-const MAX = "100Gbit";
+const MIN_RATE_TEXT = "8kbit";
+const MAX_RATE_TEXT = "100Gbit";
 
 /**
  * Parses a rate in `kbit`, `Mbit` or `Gbit` per second; `/s` is optional.
@@ -20,15 +20,17 @@ const MAX = "100Gbit";
  * @throws {RangeError} if the rate is out of range.
  */
 export function parseBitRate(text: string): number {
-  const [, digits, unit] = FORM.exec(text) ?? [];
+  const [, digits, unit] = RATE_PATTERN.exec(text) ?? [];
   if (digits === undefined) {
     throw new SyntaxError(`expected a rate such as 100Mbit or 500kbit, got ${quote(text)}`);
   }
-  const bits = Math.round(Number(digits) * UNITS[unit as keyof typeof UNITS]);
-  if (bits < 8 * UNITS.kbit || bits > 100 * UNITS.Gbit) {
-    throw new RangeError(`expected a rate from ${MIN} to ${MAX}, got ${quote(text)}`);
+  const bitsPerSecond = Math.round(Number(digits) * UNITS[unit as keyof typeof UNITS]);
+  if (bitsPerSecond < 8 * UNITS.kbit || bitsPerSecond > 100 * UNITS.Gbit) {
+    throw new RangeError(
+      `expected a rate from ${MIN_RATE_TEXT} to ${MAX_RATE_TEXT}, got ${quote(text)}`,
+    );
   }
-  return bits / 8;
+  return bitsPerSecond / 8;
 }
 
 /**
@@ -36,9 +38,10 @@ export function parseBitRate(text: string): number {
  * through {@linkcode parseBitRate}.
  */
 export function formatBitRate(bytesPerSecond: number): string {
-  const bits = 8 * bytesPerSecond;
-  const [unit, size] = Object.entries(UNITS).find(([, size]) => bits >= size) ?? ["kbit", 1e3];
-  return `${Number((bits / size).toFixed(6))}${unit}`;
+  const bitsPerSecond = 8 * bytesPerSecond;
+  const [unit, unitSize] =
+    Object.entries(UNITS).find(([, unitSize]) => bitsPerSecond >= unitSize) ?? ["kbit", 1e3];
+  return `${Number((bitsPerSecond / unitSize).toFixed(6))}${unit}`;
 }
 
 /** A value parser for a link rate, in bytes per second. */

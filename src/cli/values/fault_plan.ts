@@ -19,8 +19,8 @@ import { valueParser } from "./value_parser.ts";
  * Matches `PROCESSES@TIME`. A time never contains a comma, so a comma after it starts the next
  * fault.
  */
-const FAULT = /([\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
-const PROCESS = /^\d{1,3}$/;
+const FAULT_PATTERN = /([\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
+const PROCESS_PATTERN = /^\d{1,3}$/;
 
 /** The option for each kind of fault. */
 export const PLAN_OPTIONS = {
@@ -65,18 +65,18 @@ export function plannedCuts(): ValueParser<"sync", readonly PlannedCut[]> {
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
 export function parseMoments(text: string): readonly PlannedMoment[] {
-  const moments = splitFaults(text, "2@3s").flatMap(([who, when]) => {
-    const atMs = parseDuration(when);
-    return parsePart(who).map((process) => ({ process, atMs }));
+  const moments = splitFaults(text, "2@3s").flatMap(([processText, timeText]) => {
+    const atMs = parseDuration(timeText);
+    return parseProcessList(processText).map((process) => ({ process, atMs }));
   });
   return moments.sort((a, b) => a.atMs - b.atMs);
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
 export function parseIntervals(text: string): readonly PlannedInterval[] {
-  const intervals = splitFaults(text, "2@3s-5s").flatMap(([who, when]) => {
-    const interval = parseInterval(when);
-    return parsePart(who).map((process) => ({ process, ...interval }));
+  const intervals = splitFaults(text, "2@3s-5s").flatMap(([processText, timeText]) => {
+    const interval = parseInterval(timeText);
+    return parseProcessList(processText).map((process) => ({ process, ...interval }));
   });
   return intervals.sort((a, b) => a.fromMs - b.fromMs);
 }
@@ -84,17 +84,21 @@ export function parseIntervals(text: string): readonly PlannedInterval[] {
 /** @throws {SyntaxError} quoting the text, if it is malformed or puts a process on two sides. */
 export function parseCuts(text: string): readonly PlannedCut[] {
   const example = "0,1/2,3,4@2s-8s";
-  const cuts = splitFaults(text, example).map(([who, when]) => {
-    const parts = who.split("/").map(parsePart);
+  const cuts = splitFaults(text, example).map(([processText, timeText]) => {
+    const parts = processText.split("/").map(parseProcessList);
     if (parts.length < 2) {
-      throw new SyntaxError(`${quote(who)} has no second part: write two, such as ${example}`);
+      throw new SyntaxError(
+        `${quote(processText)} has no second part: write two, such as ${example}`,
+      );
     }
-    const all = parts.flat();
-    const twice = all.find((process, index) => all.indexOf(process) !== index);
-    if (twice !== undefined) {
-      throw new SyntaxError(`Process ${twice} appears twice in ${quote(who)}`);
+    const allProcesses = parts.flat();
+    const duplicate = allProcesses.find((process, index) =>
+      allProcesses.indexOf(process) !== index
+    );
+    if (duplicate !== undefined) {
+      throw new SyntaxError(`Process ${duplicate} appears twice in ${quote(processText)}`);
     }
-    return { parts, ...parseInterval(when) };
+    return { parts, ...parseInterval(timeText) };
   });
   return cuts.sort((a, b) => a.fromMs - b.fromMs);
 }
@@ -105,12 +109,12 @@ export function parseCuts(text: string): readonly PlannedCut[] {
  * @throws {RangeError} if a process doesn't exist, is killed or stopped while it is dead, or is
  * restarted while it is alive. The message starts with the option.
  */
-export function checkPlan(plan: FaultPlan, processes: number): void {
+export function checkPlan(plan: FaultPlan, groupSize: number): void {
   for (const [kind, option] of Object.entries(PLAN_OPTIONS)) {
     for (const process of affectedProcesses(plan, kind as keyof FaultPlan)) {
-      if (process < processes) continue;
+      if (process < groupSize) continue;
       throw new RangeError(
-        `${option}: there is no process ${process}, only 0 to ${processes - 1}; a restarted ` +
+        `${option}: there is no process ${process}, only 0 to ${groupSize - 1}; a restarted ` +
           "process keeps its number here",
       );
     }
@@ -122,21 +126,21 @@ export function checkPlan(plan: FaultPlan, processes: number): void {
       { process, atMs: fromMs, option: PLAN_OPTIONS.stops }
     )),
   ].sort((a, b) => a.atMs - b.atMs);
-  const dead = new Set<ProcessId>();
+  const crashedProcesses = new Set<ProcessId>();
   for (const { process, atMs, option } of steps) {
     const isRestart = option === PLAN_OPTIONS.restarts;
-    if (dead.has(process) !== isRestart) {
-      const [state, remedy] = isRestart
+    if (crashedProcesses.has(process) !== isRestart) {
+      const [state, missingOption] = isRestart
         ? ["is alive", PLAN_OPTIONS.crashes]
         : ["is dead", PLAN_OPTIONS.restarts];
       throw new RangeError(
         `${option}: process ${process} ${state} at ${
           formatDuration(atMs)
-        }: use ${remedy} before that`,
+        }: use ${missingOption} before that`,
       );
     }
-    if (isRestart) dead.delete(process);
-    else if (option === PLAN_OPTIONS.crashes) dead.add(process);
+    if (isRestart) crashedProcesses.delete(process);
+    else if (option === PLAN_OPTIONS.crashes) crashedProcesses.add(process);
   }
 }
 
@@ -145,21 +149,24 @@ function affectedProcesses(plan: FaultPlan, kind: keyof FaultPlan): readonly Pro
   return plan[kind].map(({ process }) => process);
 }
 
-function splitFaults(text: string, example: string): (readonly [who: string, when: string])[] {
+function splitFaults(
+  text: string,
+  example: string,
+): (readonly [processText: string, timeText: string])[] {
   const faults: [string, string][] = [];
-  FAULT.lastIndex = 0;
-  for (let position = 0; position < text.length; position = FAULT.lastIndex) {
-    const [, who, when] = FAULT.exec(text) ?? [];
-    if (who === undefined || when === undefined) break;
-    faults.push([who, when]);
+  FAULT_PATTERN.lastIndex = 0;
+  for (let position = 0; position < text.length; position = FAULT_PATTERN.lastIndex) {
+    const [, processText, timeText] = FAULT_PATTERN.exec(text) ?? [];
+    if (processText === undefined || timeText === undefined) break;
+    faults.push([processText, timeText]);
   }
-  if (faults.length > 0 && FAULT.lastIndex === text.length) return faults;
+  if (faults.length > 0 && FAULT_PATTERN.lastIndex === text.length) return faults;
   throw new SyntaxError(`expected processes and a time such as ${example}, got ${quote(text)}`);
 }
 
-function parsePart(text: string): readonly ProcessId[] {
+function parseProcessList(text: string): readonly ProcessId[] {
   return text.split(",").map((digits) => {
-    if (PROCESS.test(digits)) return Number(digits);
+    if (PROCESS_PATTERN.test(digits)) return Number(digits);
     throw new SyntaxError(`${quote(digits)} in ${quote(text)} is not the number of a process`);
   });
 }

@@ -6,8 +6,8 @@ import type { ValueParser } from "@optique/core/valueparser";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
-const NAME_LENGTH_MAX = 64;
-const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._:-]*$/u;
+const MAX_NAME_LENGTH = 64;
+const NAME_PATTERN = /^[\p{L}\p{N}][\p{L}\p{N}._:-]*$/u;
 
 /** A set of accepted keywords. */
 export interface KeywordSet<Word extends string> {
@@ -28,33 +28,33 @@ export function parseKeyword<Word extends string>(
   { noun, known }: Omit<KeywordSet<Word>, "metavar">,
   maxDistance = 3,
 ): Word {
-  const word = known.find((each) => each === text);
+  const word = known.find((keyword) => keyword === text);
   if (word !== undefined) return word;
-  const [similar] = findSimilar(text, known, { maxDistance });
-  const hint = similar === undefined ? `use ${known.join(", ")}` : `did you mean ${similar}?`;
+  const [suggestion] = findSimilar(text, known, { maxDistance });
+  const hint = suggestion === undefined ? `use ${known.join(", ")}` : `did you mean ${suggestion}?`;
   throw new SyntaxError(`There is no ${noun} ${quote(text)}: ${hint}`);
 }
 
-export function word<Word extends string>(kind: KeywordSet<Word>): ValueParser<"sync", Word> {
+export function word<Word extends string>(keywordSet: KeywordSet<Word>): ValueParser<"sync", Word> {
   return valueParser({
-    metavar: kind.metavar,
-    example: kind.known[0]!,
-    parse: (text) => parseKeyword(text, kind),
+    metavar: keywordSet.metavar,
+    example: keywordSet.known[0]!,
+    parse: (text) => parseKeyword(text, keywordSet),
     format: String,
-    complete: () => kind.known,
+    complete: () => keywordSet.known,
   });
 }
 
 /** A value parser for comma-separated keywords. Duplicates are dropped. */
 export function keywordList<Word extends string>(
-  kind: KeywordSet<Word>,
+  keywordSet: KeywordSet<Word>,
 ): ValueParser<"sync", readonly Word[]> {
   return valueParser({
-    metavar: `${kind.metavar},...`,
-    example: kind.known[0]!,
-    parse: (text) => [...new Set(text.split(",").map((item) => parseKeyword(item, kind)))],
+    metavar: `${keywordSet.metavar},...`,
+    example: keywordSet.known[0]!,
+    parse: (text) => [...new Set(text.split(",").map((item) => parseKeyword(item, keywordSet)))],
     format: (words) => words.join(","),
-    complete: (prefix) => completeList(prefix, kind.known),
+    complete: (prefix) => completeList(prefix, keywordSet.known),
   });
 }
 
@@ -67,10 +67,10 @@ export function keywordList<Word extends string>(
  */
 export function parseName(text: string): string {
   // Some macOS programs write é as a letter plus a combining accent.
-  const name = NAME.test(text) ? text : text.normalize("NFC");
-  if (NAME.test(name) && [...name].length <= NAME_LENGTH_MAX) return name;
+  const name = NAME_PATTERN.test(text) ? text : text.normalize("NFC");
+  if (NAME_PATTERN.test(name) && [...name].length <= MAX_NAME_LENGTH) return name;
   throw new SyntaxError(
-    `expected a name of 1 to ${NAME_LENGTH_MAX} letters, digits, ".", "-", "_" and ":", got ${
+    `expected a name of 1 to ${MAX_NAME_LENGTH} letters, digits, ".", "-", "_" and ":", got ${
       quote(text)
     }`,
   );
@@ -115,9 +115,11 @@ export function parseDistinct<Item extends string>(
   return items;
 }
 
-/** Yields the list extended by each keyword that it doesn't contain yet. */
-export function* completeList(prefix: string, known: readonly string[]): Generator<string> {
-  const written = prefix.slice(0, prefix.lastIndexOf(",") + 1);
-  const taken = new Set(written.split(","));
-  for (const word of known) if (!taken.has(word)) yield written + word;
+/**
+ * Completes a comma-separated list: yields it extended by each keyword that it doesn't contain yet.
+ */
+export function* completeList(prefix: string, keywords: readonly string[]): Generator<string> {
+  const typedItems = prefix.slice(0, prefix.lastIndexOf(",") + 1);
+  const usedKeywords = new Set(typedItems.split(","));
+  for (const word of keywords) if (!usedKeywords.has(word)) yield typedItems + word;
 }

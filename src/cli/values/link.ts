@@ -21,7 +21,7 @@ export function linkOption(purpose: string, defaultNote = " (default: nothing)")
   );
 }
 
-const KEYS = ["delay", "jitter", "loss", "duplicate", "reorder"];
+const LINK_PARAMETERS = ["delay", "jitter", "loss", "duplicate", "reorder"];
 
 /** A value parser for a link's parameters. Omitted ones stay unset. */
 export function link(): ValueParser<"sync", Partial<LinkSpec>> {
@@ -31,8 +31,10 @@ export function link(): ValueParser<"sync", Partial<LinkSpec>> {
     parse: parseLinkSpec,
     format: (spec) => formatLinkSpec(combineLinks(PERFECT_LINK, spec)),
     *complete(prefix) {
-      const written = prefix.slice(0, prefix.lastIndexOf(",") + 1);
-      for (const key of KEYS) if (!`,${written}`.includes(`,${key}=`)) yield `${written}${key}=`;
+      const typedItems = prefix.slice(0, prefix.lastIndexOf(",") + 1);
+      for (const key of LINK_PARAMETERS) {
+        if (!`,${typedItems}`.includes(`,${key}=`)) yield `${typedItems}${key}=`;
+      }
     },
   });
 }

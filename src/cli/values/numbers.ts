@@ -20,8 +20,8 @@ export interface NumberRange {
 }
 
 const FOREVER = "forever";
-const RUNS: Bounds = { min: 1, max: 1_000_000_000 };
-const SECONDS_MAX = 1_000_000_000;
+const RUN_COUNT_BOUNDS: Bounds = { min: 1, max: 1_000_000_000 };
+const MAX_SECONDS = 1_000_000_000;
 
 /**
  * Parses a decimal integer without sign, exponent or spaces.
@@ -30,7 +30,7 @@ const SECONDS_MAX = 1_000_000_000;
  * quotes the text.
  */
 export function parseWholeNumber(text: string, bounds: Bounds): number {
-  const number = parseWithin(text, bounds);
+  const number = parseBoundedInteger(text, bounds);
   if (number >= 0) return number;
   throw new RangeError(`expected ${describeBounds(bounds)}, got ${quote(text)}`);
 }
@@ -51,7 +51,7 @@ export function powerOfTwo(metavar: NonEmptyString, bounds: Bounds): ValueParser
     metavar,
     example: `${min}`,
     parse(text) {
-      const number = parseWithin(text, bounds);
+      const number = parseBoundedInteger(text, bounds);
       if (number > 0 && (number & (number - 1)) === 0) return number;
       throw new RangeError(`expected a power of two from ${min} to ${max}, got ${quote(text)}`);
     },
@@ -65,9 +65,9 @@ export function powerOfTwo(metavar: NonEmptyString, bounds: Bounds): ValueParser
  * @throws {RangeError} quoting the text, if it is malformed, out of bounds or descending.
  */
 export function parseNumberRange(text: string, bounds: Bounds): NumberRange {
-  const ends = text.split("..").map((end) => parseWithin(end, bounds));
-  const [first = NaN, last = first] = ends;
-  if (ends.length <= 2 && first <= last) return { first, last };
+  const endpoints = text.split("..").map((end) => parseBoundedInteger(end, bounds));
+  const [first = NaN, last = first] = endpoints;
+  if (endpoints.length <= 2 && first <= last) return { first, last };
   const example = `${bounds.min}..${bounds.max}`;
   throw new RangeError(
     `expected ${describeBounds(bounds)}, or a range such as ${example}, got ${quote(text)}`,
@@ -97,9 +97,11 @@ export function runCount(): ValueParser<"sync", number> {
     metavar: "K",
     example: "1",
     parse(text) {
-      const runs = text === FOREVER ? Infinity : parseWithin(text, RUNS);
+      const runs = text === FOREVER ? Infinity : parseBoundedInteger(text, RUN_COUNT_BOUNDS);
       if (runs > 0) return runs;
-      throw new RangeError(`expected ${describeBounds(RUNS)}, or ${FOREVER}, got ${quote(text)}`);
+      throw new RangeError(
+        `expected ${describeBounds(RUN_COUNT_BOUNDS)}, or ${FOREVER}, got ${quote(text)}`,
+      );
     },
     format: (runs) => runs === Infinity ? FOREVER : String(runs),
     complete: () => [FOREVER],
@@ -114,7 +116,7 @@ export function runCount(): ValueParser<"sync", number> {
  */
 export function parseSeconds(text: string): Millis {
   const seconds = /^\d+(\.\d{1,3})?$/.test(text) ? Number(text) : NaN;
-  if (seconds <= SECONDS_MAX) return Math.round(seconds * 1000);
+  if (seconds <= MAX_SECONDS) return Math.round(seconds * 1000);
   if (/^[\d.]+(?:ms|s|m)$/.test(text)) return Math.round(parseDuration(text));
   throw new SyntaxError(`expected seconds such as 60 or 0.5, or 2m, got ${quote(text)}`);
 }
@@ -135,7 +137,7 @@ export function seconds(): ValueParser<"sync", Millis> {
 }
 
 /** Returns NaN if the text isn't an integer within the bounds. */
-function parseWithin(text: string, { min, max }: Bounds): number {
+function parseBoundedInteger(text: string, { min, max }: Bounds): number {
   const number = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
   return number >= min && number <= max ? number : NaN;
 }

@@ -39,8 +39,8 @@ export function order(): ValueParser<"sync", Order> {
     metavar: "ORDER",
     example: ORDERS[0],
     parse(text) {
-      const [order, ...others] = parseOrderList(text);
-      if (others.length === 0) return order!;
+      const [order, ...extraOrders] = parseOrderList(text);
+      if (extraOrders.length === 0) return order!;
       throw new SyntaxError(`expected one order, got ${quote(text)}`);
     },
     format: String,

@@ -16,17 +16,16 @@ import { valueParser } from "./value_parser.ts";
 
 const OFF = "off";
 
-const SIZE = /^(\d{1,16})(B|KiB|MiB|GiB)?$/;
-const DECIMAL_SIZE = /^\d+(?:k|K|kB|KB|M|MB|G|GB)$/;
+const SIZE_PATTERN = /^(\d{1,16})(B|KiB|MiB|GiB)?$/;
+const DECIMAL_SIZE_PATTERN = /^\d+(?:k|K|kB|KB|M|MB|G|GB)$/;
 const KIB_BYTES = 1024;
 const MIB_BYTES = 1024 * KIB_BYTES;
 const GIB_BYTES = 1024 * MIB_BYTES;
-const RATE = /^(\d{1,9}(?:\.\d{1,9})?|\.\d{1,9})\/(s|min|h)$/;
+const RATE_PATTERN = /^(\d{1,9}(?:\.\d{1,9})?|\.\d{1,9})\/(s|min|h)$/;
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, min: 60, h: 3600 };
-/** Per second. */
-const RATE_MAX = 1000;
-/** Per second: once an hour. */
-const RATE_MIN = 1 / 3600;
+const MAX_RATE_PER_SECOND = 1000;
+/** Once an hour. */
+const MIN_RATE_PER_SECOND = 1 / 3600;
 
 /**
  * Parses a duration such as `250ms` or `2m`.
@@ -60,10 +59,10 @@ export function parseInterval(text: string, maxMs: Millis): DurationRange {
 /** The inverse of {@linkcode parseInterval}. */
 export function formatInterval({ minMs, maxMs }: DurationRange): string {
   if (minMs === maxMs) return formatDuration(minMs);
-  const first = formatDuration(minMs);
-  const second = formatDuration(maxMs);
-  const sameUnit = first.replace(/[\d.]+/, "") === second.replace(/[\d.]+/, "");
-  return `${sameUnit ? parseFloat(first) : first}-${second}`;
+  const minText = formatDuration(minMs);
+  const maxText = formatDuration(maxMs);
+  const isSameUnit = minText.replace(/[\d.]+/, "") === maxText.replace(/[\d.]+/, "");
+  return `${isSameUnit ? parseFloat(minText) : minText}-${maxText}`;
 }
 
 /** A value parser for a bounded duration, in milliseconds. */
@@ -94,14 +93,14 @@ export function formatBounds({ minMs, maxMs }: DurationRange): string {
 /** Like {@linkcode duration}, but also accepts the keyword `off`, which yields null. */
 export function durationOrOff(
   bounds: DurationRange,
-  off = OFF,
+  offKeyword = OFF,
 ): ValueParser<"sync", Millis | null> {
   return valueParser({
     metavar: "DURATION",
     example: formatDuration(bounds.minMs),
-    parse: (text) => text === off ? null : parseBoundedDuration(text, bounds),
-    format: (ms) => ms === null ? off : formatDuration(ms),
-    complete: () => [off],
+    parse: (text) => text === offKeyword ? null : parseBoundedDuration(text, bounds),
+    format: (ms) => ms === null ? offKeyword : formatDuration(ms),
+    complete: () => [offKeyword],
   });
 }
 
@@ -112,11 +111,11 @@ export function durationOrOff(
  * @throws {RangeError} quoting the text, if it is malformed or out of bounds.
  */
 export function parseByteSize(text: string, { min, max }: Bounds): number {
-  const [, digits, unit] = SIZE.exec(text) ?? [];
+  const [, digits, unit] = SIZE_PATTERN.exec(text) ?? [];
   const sizeBytes = digits === undefined ? NaN : Number(digits) * unitBytes(unit);
   if (sizeBytes >= min && sizeBytes <= max) return sizeBytes;
   const units = max < GIB_BYTES ? "KiB and MiB" : "KiB, MiB and GiB";
-  const hint = DECIMAL_SIZE.test(text) ? ` (units are ${units})` : "";
+  const hint = DECIMAL_SIZE_PATTERN.test(text) ? ` (units are ${units})` : "";
   throw new RangeError(
     `expected a size from ${min} to ${formatByteSize(max)}, such as 64KiB, got ${
       quote(text)
@@ -166,15 +165,17 @@ export function percentage(): ValueParser<"sync", number> {
  */
 export function parseRate(text: string): number {
   if (text === OFF) return 0;
-  const [, digits, unit] = RATE.exec(text) ?? [];
+  const [, digits, unit] = RATE_PATTERN.exec(text) ?? [];
   if (digits === undefined || unit === undefined) {
     throw new SyntaxError(
       `expected a rate such as 2/s, 0.5/s or 30/min, or off, got ${quote(text)}`,
     );
   }
   const perSecond = Number(digits) / UNIT_SECONDS[unit]!;
-  if (perSecond >= RATE_MIN && perSecond <= RATE_MAX) return perSecond;
-  throw new RangeError(`expected a rate from 1/h to ${RATE_MAX}/s, or off, got ${quote(text)}`);
+  if (perSecond >= MIN_RATE_PER_SECOND && perSecond <= MAX_RATE_PER_SECOND) return perSecond;
+  throw new RangeError(
+    `expected a rate from 1/h to ${MAX_RATE_PER_SECOND}/s, or off, got ${quote(text)}`,
+  );
 }
 
 /** Formats a rate in the smallest unit in which it is at least 1, rounded to six decimals. */

@@ -24,22 +24,22 @@ export function anyText(metavar: NonEmptyString): ValueParser<"sync", string> {
 }
 
 /** Creates an Optique value parser. Only RangeErrors and SyntaxErrors become usage messages. */
-export function valueParser<T>(kind: ValueKind<T>): ValueParser<"sync", T> {
+export function valueParser<T>(spec: ValueKind<T>): ValueParser<"sync", T> {
   return {
     mode: "sync",
-    metavar: kind.metavar,
-    placeholder: kind.parse(kind.example),
-    format: kind.format,
+    metavar: spec.metavar,
+    placeholder: spec.parse(spec.example),
+    format: spec.format,
     parse(input) {
       try {
-        return { success: true, value: kind.parse(input) };
+        return { success: true, value: spec.parse(input) };
       } catch (error) {
         if (!(error instanceof RangeError || error instanceof SyntaxError)) throw error;
         return { success: false, error: [text(error.message)] };
       }
     },
     *suggest(prefix) {
-      for (const suggestion of kind.complete?.(prefix) ?? []) {
+      for (const suggestion of spec.complete?.(prefix) ?? []) {
         if (typeof suggestion !== "string") yield suggestion;
         else if (suggestion.startsWith(prefix)) yield { kind: "literal", text: suggestion };
       }

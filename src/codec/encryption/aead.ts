@@ -20,7 +20,7 @@ export const KEY_BYTES = 32;
 export const TAG_BYTES = 16;
 
 const ALGORITHM = "chacha20-poly1305";
-const OPTIONS = { authTagLength: TAG_BYTES };
+const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
 
 /**
  * Encrypts `plaintext` and authenticates it together with `header`.
@@ -50,7 +50,7 @@ export function sealInto(
   header: Uint8Array,
   plaintext: Uint8Array,
 ): void {
-  const cipher = createCipheriv(ALGORITHM, key, encodeNonce(counter), OPTIONS);
+  const cipher = createCipheriv(ALGORITHM, key, encodeNonce(counter), CIPHER_OPTIONS);
   cipher.setAAD(header, { plaintextLength: plaintext.length });
   target.set(cipher.update(plaintext));
   cipher.final();
@@ -66,7 +66,7 @@ export function open(
 ): Uint8Array | null {
   const length = sealed.length - TAG_BYTES;
   if (length < 0) return null;
-  const decipher = createDecipheriv(ALGORITHM, key, encodeNonce(counter), OPTIONS);
+  const decipher = createDecipheriv(ALGORITHM, key, encodeNonce(counter), CIPHER_OPTIONS);
   decipher.setAAD(header, { plaintextLength: length });
   decipher.setAuthTag(sealed.subarray(length));
   const plaintext = decipher.update(sealed.subarray(0, length));

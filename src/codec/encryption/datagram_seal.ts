@@ -29,7 +29,7 @@ import { ReplayWindow } from "./replay_window.ts";
 export const SESSION_BYTES = 12;
 
 /** The types of datagrams. */
-const Kind = {
+const DatagramKind = {
   /** A protocol datagram, for one session or for all. */
   text: 0,
   /** An empty challenge, for any session. */
@@ -39,38 +39,37 @@ const Kind = {
   /** Echoes the number of an `answer`. */
   confirm: 3,
 } as const;
-type Kind = typeof Kind[keyof typeof Kind];
+type DatagramKind = typeof DatagramKind[keyof typeof DatagramKind];
 
 /**
- * The header: the marker byte, the kind, the sender's session, the datagram's number, and the
+ * The header: the marker byte, the kind, the sender's session, the sequence number, and the
  * receiver's session.
  */
-const NUMBER_BYTES = 6;
-const NUMBER_AT = 2 + SESSION_BYTES;
-const RECEIVER_AT = NUMBER_AT + NUMBER_BYTES;
-const HEADER_BYTES = RECEIVER_AT + SESSION_BYTES;
+const SEQ_BYTES = 6;
+const SEQ_OFFSET = 2 + SESSION_BYTES;
+const RECEIVER_OFFSET = SEQ_OFFSET + SEQ_BYTES;
+const HEADER_BYTES = RECEIVER_OFFSET + SESSION_BYTES;
 
-/** The `info` parameter of the key derivation. */
-const PURPOSE = "mpcomm datagrams 1";
+const HKDF_INFO = "mpcomm datagrams 1";
 
 /** The receiver's session in a datagram that any session may accept. */
 const ANY_SESSION = new Uint8Array(SESSION_BYTES);
 
-/** While an address doesn't answer, the next datagram for it repeats the `ask` after this time. */
-const ASK_AGAIN_MS: Millis = 100;
+/** The minimum interval between two `ask`s to an address that doesn't answer. */
+const ASK_RETRY_MS: Millis = 100;
 
 /**
  * Datagrams that wait for a handshake are dropped after this time, or oldest first beyond
- * `MAX_WAITING`.
+ * `MAX_QUEUED_DATAGRAMS`.
  */
-const WAIT_MS: Millis = 1000;
-const MAX_WAITING = 64;
+const QUEUE_TIMEOUT_MS: Millis = 1000;
+const MAX_QUEUED_DATAGRAMS = 64;
 
 /**
- * Table limits: the first for verified sessions, addresses and pending challenges, the second for
- * unverified sessions, of which an attacker can replay as many as it has recorded.
+ * Table limits. Unverified sessions have their own, smaller table, because an attacker can replay
+ * as many sessions as it has recorded.
  */
-const MAX_KNOWN = 4096;
+const MAX_TABLE_ENTRIES = 4096;
 const MAX_UNVERIFIED = 512;
 
 /**
@@ -80,7 +79,7 @@ const MAX_UNVERIFIED = 512;
 const MAX_TOKENS = 500;
 const TOKENS_PER_MS = 5;
 
-/** A later answer may come from a process that has since exited. */
+/** An answer that takes longer than this may come from a process that has since exited. */
 const CHALLENGE_TIMEOUT_MS: Millis = 10_000;
 
 export interface DatagramSealOptions<Address> {
@@ -94,9 +93,7 @@ export interface DatagramSealOptions<Address> {
   readonly send: (datagram: Uint8Array, to: Address) => void;
 }
 
-/**
- * The defences against replayed and reflected datagrams. Simulations disable them to plant bugs.
- */
+/** Defences against replayed and reflected datagrams. Simulations disable them to plant bugs. */
 export interface SealRules {
   /** Accept datagrams only from senders that have proved their freshness. */
   readonly verifiesFreshness: boolean;
@@ -104,30 +101,28 @@ export interface SealRules {
   readonly rejectsReflections: boolean;
 }
 
-/** The production rules. */
 export const SEAL_RULES: SealRules = { verifiesFreshness: true, rejectsReflections: true };
 
 /** Another socket's session. */
-interface Sender {
+interface PeerSession {
   readonly session: Uint8Array;
   readonly key: Uint8Array;
   /** The replay window; null until the session is verified. */
   window: ReplayWindow | null;
-  /** The number of its last `ask`, while it has no window. */
+  /** The sequence number of the peer's last `ask`; detects replays while there is no window. */
   askedWith: number;
 }
 
 /** An `ask`, `answer` or `confirm`. */
 interface HandshakeMessage<Address> {
-  readonly kind: Kind;
-  readonly sender: Sender;
+  readonly kind: DatagramKind;
+  readonly sender: PeerSession;
   readonly number: number;
   readonly text: Uint8Array;
   readonly from: Address;
 }
 
-/** A destination address. */
-interface Neighbour<Address> {
+interface Destination<Address> {
   readonly address: Address;
   /** The session at that address; null until the handshake completes. */
   session: Uint8Array | null;
@@ -139,16 +134,16 @@ interface Neighbour<Address> {
 export class DatagramSeal<Address> {
   readonly #options: DatagramSealOptions<Address>;
   readonly #key: Uint8Array;
-  readonly #own: string;
-  #sent = 0;
+  readonly #ownSessionId: string;
+  #lastSeq = 0;
   /** Sessions that have proved their freshness, and sessions that may be replays. */
-  readonly #verified = new Map<string, Sender>();
-  readonly #unverified = new Map<string, Sender>();
-  readonly #neighbours = new Map<string, Neighbour<Address>>();
+  readonly #verifiedSessions = new Map<string, PeerSession>();
+  readonly #unverifiedSessions = new Map<string, PeerSession>();
+  readonly #destinations = new Map<string, Destination<Address>>();
   /** Addresses that we have only received from. */
-  readonly #sources = new Map<string, Neighbour<Address>>();
+  readonly #sources = new Map<string, Destination<Address>>();
   /**
-   * Pending challenges by datagram number. An echo proves that its sender is live and receives at
+   * Pending challenges by sequence number. An echo proves that its sender is live and receives at
    * that address.
    */
   readonly #challenges = new Map<number, { readonly to: Address; readonly at: Millis }>();
@@ -156,18 +151,18 @@ export class DatagramSeal<Address> {
    * Caches the ciphertext of broadcasts. It is cleared after each handshake, because a newly
    * verified peer would reject older numbers.
    */
-  #sealed = new WeakMap<Uint8Array, Uint8Array>();
-  readonly #blocks = new ByteBlocks();
-  readonly #rules: SealRules;
+  #broadcastCache = new WeakMap<Uint8Array, Uint8Array>();
+  readonly #allocator = new ByteBlocks();
+  readonly #defences: SealRules;
   /** The token bucket for unknown sessions. */
   #tokens = MAX_TOKENS;
   #refilledAt: Millis = 0;
 
-  constructor(options: DatagramSealOptions<Address>, rules = SEAL_RULES) {
-    this.#rules = rules;
+  constructor(options: DatagramSealOptions<Address>, defences = SEAL_RULES) {
+    this.#defences = defences;
     this.#options = options;
     this.#key = deriveKey(options.secret, options.session);
-    this.#own = options.session.toHex();
+    this.#ownSessionId = options.session.toHex();
   }
 
   /**
@@ -178,14 +173,14 @@ export class DatagramSeal<Address> {
    * once.
    */
   seal(datagram: Uint8Array, to: Address, now: Millis, isBroadcast = false): Uint8Array | null {
-    const neighbour = this.#getNeighbour(to);
-    if (neighbour.session !== null) {
+    const destination = this.#getDestination(to);
+    if (destination.session !== null) {
       if (isBroadcast) return this.#sealBroadcast(datagram);
-      return this.#seal(Kind.text, neighbour.session, datagram);
+      return this.#seal(DatagramKind.text, destination.session, datagram);
     }
-    neighbour.waiting.push({ datagram, isBroadcast, at: now });
-    if (neighbour.waiting.length > MAX_WAITING) neighbour.waiting.shift();
-    this.#ask(neighbour, now);
+    destination.waiting.push({ datagram, isBroadcast, at: now });
+    if (destination.waiting.length > MAX_QUEUED_DATAGRAMS) destination.waiting.shift();
+    this.#ask(destination, now);
     return null;
   }
 
@@ -195,24 +190,28 @@ export class DatagramSeal<Address> {
    */
   receive(datagram: Uint8Array, from: Address, now: Millis): Uint8Array | null | Refusal {
     if (datagram[0] !== SEALED_MARKER) return "open";
-    const kind = datagram[1] as Kind;
-    if (datagram.length < HEADER_BYTES + TAG_BYTES || kind > Kind.confirm) return "changed";
-    const id = datagram.subarray(2, NUMBER_AT).toHex();
-    if (id === this.#own && this.#rules.rejectsReflections) return "returned";
-    const known = this.#verified.get(id) ?? this.#unverified.get(id);
-    if (known === undefined && !this.#takeToken(now)) return "flood";
-    const sender = known ?? newSender(this.#options.secret, datagram.slice(2, NUMBER_AT));
-    const number = readNumber(datagram, NUMBER_AT);
+    const kind = datagram[1] as DatagramKind;
+    if (datagram.length < HEADER_BYTES + TAG_BYTES || kind > DatagramKind.confirm) return "changed";
+    const sessionId = datagram.subarray(2, SEQ_OFFSET).toHex();
+    if (sessionId === this.#ownSessionId && this.#defences.rejectsReflections) return "returned";
+    const existing = this.#verifiedSessions.get(sessionId) ??
+      this.#unverifiedSessions.get(sessionId);
+    if (existing === undefined && !this.#takeToken(now)) return "flood";
+    const sender = existing ?? newPeerSession(this.#options.secret, datagram.slice(2, SEQ_OFFSET));
+    const seq = readSeq(datagram, SEQ_OFFSET);
     const header = datagram.subarray(0, HEADER_BYTES);
-    const text = open(sender.key, number, header, datagram.subarray(HEADER_BYTES));
-    if (text === null) return known === undefined ? "foreign" : "changed";
-    if (known === undefined) putBounded(this.#unverified, id, sender, MAX_UNVERIFIED);
-    if (!this.#rules.verifiesFreshness) sender.window ??= new ReplayWindow(0);
+    const plaintext = open(sender.key, seq, header, datagram.subarray(HEADER_BYTES));
+    if (plaintext === null) return existing === undefined ? "foreign" : "changed";
+    if (existing === undefined) {
+      putBounded(this.#unverifiedSessions, sessionId, sender, MAX_UNVERIFIED);
+    }
+    if (!this.#defences.verifiesFreshness) sender.window ??= new ReplayWindow(0);
 
-    const isForMe = isAt(header, RECEIVER_AT, this.#options.session) ||
-      kind <= Kind.ask && isAt(header, RECEIVER_AT, ANY_SESSION);
-    if (kind !== Kind.text) {
-      return isForMe && this.#handleHandshake({ kind, sender, number, text, from }, now)
+    const isForMe = matchesAt(header, RECEIVER_OFFSET, this.#options.session) ||
+      kind <= DatagramKind.ask && matchesAt(header, RECEIVER_OFFSET, ANY_SESSION);
+    if (kind !== DatagramKind.text) {
+      return isForMe &&
+          this.#handleHandshake({ kind, sender, number: seq, text: plaintext, from }, now)
         ? null
         : "repeated";
     }
@@ -220,14 +219,14 @@ export class DatagramSeal<Address> {
       if (this.#takeToken(now)) this.#ask(this.#getSource(from), now);
       return "unmet";
     }
-    return sender.window.accept(number) ? text : "repeated";
+    return sender.window.accept(seq) ? plaintext : "repeated";
   }
 
   /** Starts a handshake with an address, unless one was started recently. */
-  #ask(neighbour: Neighbour<Address>, now: Millis): void {
-    if (now < neighbour.askAt) return;
-    neighbour.askAt = now + ASK_AGAIN_MS;
-    this.#sendChallenge(this.#seal(Kind.ask, ANY_SESSION, EMPTY), neighbour.address, now);
+  #ask(destination: Destination<Address>, now: Millis): void {
+    if (now < destination.askAt) return;
+    destination.askAt = now + ASK_RETRY_MS;
+    this.#sendChallenge(this.#seal(DatagramKind.ask, ANY_SESSION, EMPTY), destination.address, now);
   }
 
   /**
@@ -235,88 +234,95 @@ export class DatagramSeal<Address> {
    * fresh.
    */
   #handleHandshake(
-    { kind, sender, number, text, from }: HandshakeMessage<Address>,
+    { kind, sender, number: seq, text, from }: HandshakeMessage<Address>,
     now: Millis,
   ): boolean {
-    const isNew = sender.window?.accept(number) ?? number > sender.askedWith;
-    if (!isNew) return false;
-    const echo = new Uint8Array(NUMBER_BYTES);
-    writeNumber(echo, 0, number);
-    if (kind === Kind.ask) {
-      sender.askedWith = number;
-      this.#sendChallenge(this.#seal(Kind.answer, sender.session, echo), from, now);
+    const isFresh = sender.window?.accept(seq) ?? seq > sender.askedWith;
+    if (!isFresh) return false;
+    const echo = new Uint8Array(SEQ_BYTES);
+    writeSeq(echo, 0, seq);
+    if (kind === DatagramKind.ask) {
+      sender.askedWith = seq;
+      this.#sendChallenge(this.#seal(DatagramKind.answer, sender.session, echo), from, now);
       return true;
     }
-    const asked = text.length === NUMBER_BYTES ? readNumber(text, 0) : 0;
-    const challenge = this.#challenges.get(asked);
-    this.#challenges.delete(asked);
+    const echoedSeq = text.length === SEQ_BYTES ? readSeq(text, 0) : 0;
+    const challenge = this.#challenges.get(echoedSeq);
+    this.#challenges.delete(echoedSeq);
     if (challenge === undefined || now >= challenge.at + CHALLENGE_TIMEOUT_MS) return false;
     const address = challenge.to;
     if (sender.window === null) {
-      sender.window = new ReplayWindow(number);
-      const id = sender.session.toHex();
-      this.#unverified.delete(id);
-      putBounded(this.#verified, id, sender);
+      sender.window = new ReplayWindow(seq);
+      const sessionId = sender.session.toHex();
+      this.#unverifiedSessions.delete(sessionId);
+      putBounded(this.#verifiedSessions, sessionId, sender);
     }
     const { send } = this.#options;
-    if (kind === Kind.answer) send(this.#seal(Kind.confirm, sender.session, echo), address);
-    const neighbour = this.#getNeighbour(address);
-    neighbour.session = sender.session;
-    this.#sealed = new WeakMap();
-    for (const { datagram, isBroadcast, at } of neighbour.waiting.splice(0)) {
-      if (now < at + WAIT_MS) send(this.seal(datagram, address, now, isBroadcast)!, address);
+    if (kind === DatagramKind.answer) {
+      send(this.#seal(DatagramKind.confirm, sender.session, echo), address);
+    }
+    const destination = this.#getDestination(address);
+    destination.session = sender.session;
+    this.#broadcastCache = new WeakMap();
+    for (const { datagram, isBroadcast, at } of destination.waiting.splice(0)) {
+      if (now < at + QUEUE_TIMEOUT_MS) {
+        send(this.seal(datagram, address, now, isBroadcast)!, address);
+      }
     }
     return true;
   }
 
-  /** Sends the datagram that was just sealed, and records its number as a pending challenge. */
+  /**
+   * Sends the datagram that was just sealed, and records its sequence number as a pending
+   * challenge.
+   */
   #sendChallenge(datagram: Uint8Array, to: Address, now: Millis): void {
-    putBounded(this.#challenges, this.#sent, { to, at: now });
+    putBounded(this.#challenges, this.#lastSeq, { to, at: now });
     this.#options.send(datagram, to);
   }
 
-  #seal(kind: Kind, receiver: Uint8Array, text: Uint8Array): Uint8Array {
-    const sealed = this.#blocks.take(HEADER_BYTES + text.length + TAG_BYTES);
+  #seal(kind: DatagramKind, receiver: Uint8Array, text: Uint8Array): Uint8Array {
+    const sealed = this.#allocator.take(HEADER_BYTES + text.length + TAG_BYTES);
     sealed[0] = SEALED_MARKER;
     sealed[1] = kind;
     sealed.set(this.#options.session, 2);
-    writeNumber(sealed, NUMBER_AT, ++this.#sent);
-    sealed.set(receiver, RECEIVER_AT);
+    writeSeq(sealed, SEQ_OFFSET, ++this.#lastSeq);
+    sealed.set(receiver, RECEIVER_OFFSET);
     const header = sealed.subarray(0, HEADER_BYTES);
-    sealInto(sealed.subarray(HEADER_BYTES), this.#key, this.#sent, header, text);
+    sealInto(sealed.subarray(HEADER_BYTES), this.#key, this.#lastSeq, header, text);
     return sealed;
   }
 
   #sealBroadcast(datagram: Uint8Array): Uint8Array {
-    let sealed = this.#sealed.get(datagram);
+    let sealed = this.#broadcastCache.get(datagram);
     if (sealed === undefined) {
-      sealed = this.#seal(Kind.text, ANY_SESSION, datagram);
-      this.#sealed.set(datagram, sealed);
+      sealed = this.#seal(DatagramKind.text, ANY_SESSION, datagram);
+      this.#broadcastCache.set(datagram, sealed);
     }
     return sealed;
   }
 
-  #getNeighbour(address: Address): Neighbour<Address> {
+  #getDestination(address: Address): Destination<Address> {
     const key = this.#options.keyOf(address);
-    let neighbour = this.#neighbours.get(key);
-    if (neighbour === undefined) {
-      neighbour = newNeighbour(address);
-      putBounded(this.#neighbours, key, neighbour);
+    let destination = this.#destinations.get(key);
+    if (destination === undefined) {
+      destination = newDestination(address);
+      putBounded(this.#destinations, key, destination);
     }
-    return neighbour;
+    return destination;
   }
 
   /**
    * Source addresses can be spoofed, so they get a separate table and can't evict real
    * destinations.
    */
-  #getSource(address: Address): Neighbour<Address> {
+  #getSource(address: Address): Destination<Address> {
     const key = this.#options.keyOf(address);
-    const known = this.#neighbours.get(key) ?? this.#sources.get(key);
-    if (known !== undefined) return known;
-    const caller = newNeighbour(address);
-    putBounded(this.#sources, key, caller, MAX_UNVERIFIED);
-    return caller;
+    const existing = this.#destinations.get(key) ?? this.#sources.get(key);
+    if (existing !== undefined) return existing;
+    const source = newDestination(address);
+    putBounded(this.#sources, key, source, MAX_UNVERIFIED);
+    return source;
   }
 
   #takeToken(now: Millis): boolean {
@@ -330,40 +336,40 @@ export class DatagramSeal<Address> {
 
 const EMPTY = new Uint8Array(0);
 
-function newNeighbour<Address>(address: Address): Neighbour<Address> {
+function newDestination<Address>(address: Address): Destination<Address> {
   return { address, session: null, askAt: -Infinity, waiting: [] };
 }
 
-function newSender(secret: Uint8Array, session: Uint8Array): Sender {
+function newPeerSession(secret: Uint8Array, session: Uint8Array): PeerSession {
   return { session, key: deriveKey(secret, session), window: null, askedWith: 0 };
 }
 
 /** Adds an entry, and evicts the oldest if the map is full. */
-function putBounded<K, V>(entries: Map<K, V>, key: K, value: V, max = MAX_KNOWN): void {
+function putBounded<K, V>(entries: Map<K, V>, key: K, value: V, max = MAX_TABLE_ENTRIES): void {
   entries.set(key, value);
   if (entries.size > max) entries.delete(entries.keys().next().value!);
 }
 
 function deriveKey(secret: Uint8Array, session: Uint8Array): Uint8Array {
-  return new Uint8Array(hkdfSync("sha256", secret, session, PURPOSE, KEY_BYTES));
+  return new Uint8Array(hkdfSync("sha256", secret, session, HKDF_INFO, KEY_BYTES));
 }
 
 /** Little-endian, as in a nonce. */
-function writeNumber(bytes: Uint8Array, at: number, number: number): void {
-  for (let i = 0, rest = number; i < NUMBER_BYTES; i++, rest = Math.floor(rest / 256)) {
+function writeSeq(bytes: Uint8Array, at: number, seq: number): void {
+  for (let i = 0, rest = seq; i < SEQ_BYTES; i++, rest = Math.floor(rest / 256)) {
     bytes[at + i] = rest % 256;
   }
 }
 
-function isAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
+function matchesAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
   for (let i = 0; i < part.length; i++) {
     if (bytes[at + i] !== part[i]) return false;
   }
   return true;
 }
 
-function readNumber(bytes: Uint8Array, at: number): number {
-  let number = 0;
-  for (let i = at + NUMBER_BYTES - 1; i >= at; i--) number = number * 256 + bytes[i]!;
-  return number;
+function readSeq(bytes: Uint8Array, at: number): number {
+  let seq = 0;
+  for (let i = at + SEQ_BYTES - 1; i >= at; i--) seq = seq * 256 + bytes[i]!;
+  return seq;
 }

@@ -1,6 +1,6 @@
 /**
- * The handshake `Noise_NNpsk0_25519_ChaChaPoly_SHA256` of the Noise Protocol Framework, revision
- * 34. After its two messages, each side knows that the other has the same secret, and they share
+ * The handshake `Noise_NNpsk0_25519_ChaChaPoly_SHA256` of the Noise Protocol Framework (revision
+ * 34). After its two messages, each side knows that the other has the same secret, and they share
  * two keys that no third party can learn, even with that secret.
  *
  * ```ts
@@ -8,7 +8,7 @@
  *
  * const secret = new Uint8Array(32).fill(7);
  * const initiator = new Initiator(secret);
- * const answer = respond(secret, initiator.question)!;
+ * const answer = respond(secret, initiator.message)!;
  * const keys = initiator.finish(answer.message)!;
  * console.assert(keys.sending.join() === answer.keys.receiving.join());
  * ```
@@ -26,7 +26,7 @@ import {
 } from "node:crypto";
 import { KEY_BYTES, open, seal, TAG_BYTES } from "./aead.ts";
 
-const NAME = "Noise_NNpsk0_25519_ChaChaPoly_SHA256";
+const PROTOCOL_NAME = "Noise_NNpsk0_25519_ChaChaPoly_SHA256";
 
 /** The length of each handshake message without a payload. */
 export const HANDSHAKE_BYTES = KEY_BYTES + TAG_BYTES;
@@ -49,23 +49,23 @@ export interface HandshakeOptions {
 
 export class Initiator {
   readonly #state: HandshakeState;
-  readonly #own: KeyPair;
+  readonly #ownKeyPair: KeyPair;
   /** The first handshake message. */
   readonly message: Uint8Array;
 
   /** @param secret 32 bytes. */
   constructor(secret: Uint8Array, { prologue, ephemeral, payload }: HandshakeOptions = {}) {
     this.#state = new HandshakeState(secret, prologue);
-    this.#own = keyPair(ephemeral);
-    this.#state.mixPublic(this.#own.publicBytes);
-    this.message = concat(this.#own.publicBytes, this.#state.seal(payload));
+    this.#ownKeyPair = createKeyPair(ephemeral);
+    this.#state.mixPublic(this.#ownKeyPair.publicBytes);
+    this.message = concat(this.#ownKeyPair.publicBytes, this.#state.seal(payload));
   }
 
   /** Processes the responder's message. Returns null if the responder doesn't have the secret. */
   finish(answer: Uint8Array): ConnectionKeys | null {
-    const theirs = answer.subarray(0, KEY_BYTES);
-    this.#state.mixPublic(theirs);
-    if (!this.#state.agree(this.#own, theirs)) return null;
+    const peerPublicKey = answer.subarray(0, KEY_BYTES);
+    this.#state.mixPublic(peerPublicKey);
+    if (!this.#state.agree(this.#ownKeyPair, peerPublicKey)) return null;
     if (!this.#state.verify(answer.subarray(KEY_BYTES))) return null;
     const [sending, receiving] = this.#state.split();
     return { sending, receiving };
@@ -79,13 +79,13 @@ export function respond(
   { prologue, ephemeral, payload }: HandshakeOptions = {},
 ): { readonly message: Uint8Array; readonly keys: ConnectionKeys } | null {
   const state = new HandshakeState(secret, prologue);
-  const theirs = firstMessage.subarray(0, KEY_BYTES);
-  state.mixPublic(theirs);
+  const peerPublicKey = firstMessage.subarray(0, KEY_BYTES);
+  state.mixPublic(peerPublicKey);
   if (!state.verify(firstMessage.subarray(KEY_BYTES))) return null;
-  const own = keyPair(ephemeral);
-  state.mixPublic(own.publicBytes);
-  if (!state.agree(own, theirs)) return null;
-  const message = concat(own.publicBytes, state.seal(payload));
+  const ownKeyPair = createKeyPair(ephemeral);
+  state.mixPublic(ownKeyPair.publicBytes);
+  if (!state.agree(ownKeyPair, peerPublicKey)) return null;
+  const message = concat(ownKeyPair.publicBytes, state.seal(payload));
   const [receiving, sending] = state.split();
   return { message, keys: { sending, receiving } };
 }
@@ -97,14 +97,14 @@ const EMPTY: Uint8Array = new Uint8Array(0);
  * 0.
  */
 class HandshakeState {
-  #hash: Uint8Array = createHash("sha256").update(NAME).digest();
-  #chain = this.#hash;
+  #hash: Uint8Array = createHash("sha256").update(PROTOCOL_NAME).digest();
+  #chainingKey = this.#hash;
   #key = EMPTY;
 
   constructor(secret: Uint8Array, prologue = EMPTY) {
     this.#mixHash(prologue);
-    const [chain, hash, key] = derive(this.#chain, secret);
-    this.#chain = chain;
+    const [chainingKey, hash, key] = hkdf(this.#chainingKey, secret);
+    this.#chainingKey = chainingKey;
     this.#mixHash(hash);
     this.#key = key;
   }
@@ -119,10 +119,10 @@ class HandshakeState {
    * Performs Diffie-Hellman. Returns false for an invalid peer key, with which the result would be
    * predictable.
    */
-  agree(own: KeyPair, theirs: Uint8Array): boolean {
+  agree(ownKeyPair: KeyPair, peerPublicKey: Uint8Array): boolean {
     try {
-      const publicKey = createPublicKey({ key: toJwk(theirs), format: "jwk" });
-      this.#mixKey(diffieHellman({ privateKey: own.privateKey, publicKey }));
+      const publicKey = createPublicKey({ key: toJwk(peerPublicKey), format: "jwk" });
+      this.#mixKey(diffieHellman({ privateKey: ownKeyPair.privateKey, publicKey }));
       return true;
     } catch {
       return false;
@@ -136,19 +136,19 @@ class HandshakeState {
   }
 
   verify(sealed: Uint8Array): boolean {
-    const isOpen = open(this.#key, 0, this.#hash, sealed) !== null;
+    const isAuthentic = open(this.#key, 0, this.#hash, sealed) !== null;
     this.#mixHash(sealed);
-    return isOpen;
+    return isAuthentic;
   }
 
   /** Returns the sending keys of the initiator and of the responder. */
   split(): [Uint8Array, Uint8Array] {
-    const [first, second] = derive(this.#chain, EMPTY);
+    const [first, second] = hkdf(this.#chainingKey, EMPTY);
     return [first, second];
   }
 
   #mixKey(input: Uint8Array): void {
-    [this.#chain, this.#key] = derive(this.#chain, input);
+    [this.#chainingKey, this.#key] = hkdf(this.#chainingKey, input);
   }
 
   #mixHash(data: Uint8Array): void {
@@ -160,10 +160,10 @@ class HandshakeState {
  * The framework's HKDF (section 4.3), which is that of RFC 5869 with an empty `info`. It always
  * returns three keys, since a shorter output is a prefix of a longer one.
  */
-function derive(chain: Uint8Array, input: Uint8Array): [Uint8Array, Uint8Array, Uint8Array] {
-  const bytes = new Uint8Array(hkdfSync("sha256", input, chain, EMPTY, 3 * KEY_BYTES));
-  const part = (i: number) => bytes.subarray(i * KEY_BYTES, (i + 1) * KEY_BYTES);
-  return [part(0), part(1), part(2)];
+function hkdf(chainingKey: Uint8Array, input: Uint8Array): [Uint8Array, Uint8Array, Uint8Array] {
+  const bytes = new Uint8Array(hkdfSync("sha256", input, chainingKey, EMPTY, 3 * KEY_BYTES));
+  const keyAt = (i: number) => bytes.subarray(i * KEY_BYTES, (i + 1) * KEY_BYTES);
+  return [keyAt(0), keyAt(1), keyAt(2)];
 }
 
 interface KeyPair {
@@ -172,13 +172,13 @@ interface KeyPair {
 }
 
 /** The PKCS #8 prefix of an X25519 private key (RFC 8410). */
-const PRIVATE_PREFIX = Uint8Array.fromHex("302e020100300506032b656e04220420");
+const PKCS8_PREFIX = Uint8Array.fromHex("302e020100300506032b656e04220420");
 
-function keyPair(secret?: Uint8Array): KeyPair {
+function createKeyPair(secret?: Uint8Array): KeyPair {
   const privateKey = secret === undefined
     ? generateKeyPairSync("x25519").privateKey
     : createPrivateKey({
-      key: Buffer.from(concat(PRIVATE_PREFIX, secret)),
+      key: Buffer.from(concat(PKCS8_PREFIX, secret)),
       format: "der",
       type: "pkcs8",
     });
@@ -192,8 +192,8 @@ function toJwk(publicBytes: Uint8Array): Record<string, string> {
 }
 
 function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const all = new Uint8Array(first.length + second.length);
-  all.set(first);
-  all.set(second, first.length);
-  return all;
+  const joined = new Uint8Array(first.length + second.length);
+  joined.set(first);
+  joined.set(second, first.length);
+  return joined;
 }

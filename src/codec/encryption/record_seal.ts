@@ -14,11 +14,11 @@ export const RECORD_HEADER_BYTES = 2;
 const EMPTY = new Uint8Array(0);
 
 /**
- * Returns the length of the record at `at`, without its header. The length is unauthenticated, but
- * it can't exceed 64 KiB.
+ * Returns the length of the record at `offset`, without its header. The length is unauthenticated,
+ * but it can't exceed 64 KiB.
  */
-export function recordLength(bytes: Uint8Array, at: number): number {
-  return bytes[at]! * 256 + bytes[at + 1]!;
+export function recordLength(bytes: Uint8Array, offset: number): number {
+  return bytes[offset]! * 256 + bytes[offset + 1]!;
 }
 
 /**
@@ -27,8 +27,8 @@ export function recordLength(bytes: Uint8Array, at: number): number {
  */
 export class RecordSeal {
   readonly #keys: ConnectionKeys;
-  #sent = 0;
-  #received = 0;
+  #sendNonce = 0;
+  #receiveNonce = 0;
 
   constructor(keys: ConnectionKeys) {
     this.#keys = keys;
@@ -41,7 +41,7 @@ export class RecordSeal {
     record[0] = length >>> 8;
     record[1] = length;
     const target = record.subarray(RECORD_HEADER_BYTES);
-    sealInto(target, this.#keys.sending, this.#sent++, EMPTY, plaintext);
+    sealInto(target, this.#keys.sending, this.#sendNonce++, EMPTY, plaintext);
     return record;
   }
 
@@ -50,8 +50,8 @@ export class RecordSeal {
    * unmodified.
    */
   open(record: Uint8Array): Uint8Array | null {
-    const plaintext = open(this.#keys.receiving, this.#received, EMPTY, record);
-    if (plaintext !== null) this.#received++;
+    const plaintext = open(this.#keys.receiving, this.#receiveNonce, EMPTY, record);
+    if (plaintext !== null) this.#receiveNonce++;
     return plaintext;
   }
 }

@@ -13,17 +13,17 @@
  */
 
 /**
- * The window size. A datagram that is overtaken by more counts as a replay. Over the lab's emulated
- * links of 300 ms, at 20,000 datagrams per second, up to 6,000 overtake one.
+ * A datagram that is overtaken by more datagrams than this counts as a replay. On the lab's
+ * emulated 300 ms links, at 20,000 datagrams per second, up to 6,000 can overtake one.
  */
-const BITS = 32_768;
+const WINDOW_BITS = 32_768;
 
-/** The usable size of the window. The rest of the ring is the word of the highest number. */
-const USABLE_BITS = BITS - 32;
+/** One 32-bit word of the ring is only partly filled: the one that holds the highest number. */
+const USABLE_BITS = WINDOW_BITS - 32;
 
 /** The window for one sender. */
 export class ReplayWindow {
-  readonly #bits = new Uint32Array(BITS / 32);
+  readonly #bits = new Uint32Array(WINDOW_BITS / 32);
   readonly #floor: number;
   /** Invariant: the bits of higher numbers in its word are 0. */
   #highest: number;
@@ -35,22 +35,22 @@ export class ReplayWindow {
   }
 
   /** Returns whether the number is new, and marks it as seen. */
-  accept(number: number): boolean {
-    if (number <= this.#floor || number <= this.#highest - USABLE_BITS) return false;
-    if (number > this.#highest) this.#moveTo(number);
-    const word = Math.floor(number / 32) % this.#bits.length;
-    const bit = 1 << (number % 32);
+  accept(seq: number): boolean {
+    if (seq <= this.#floor || seq <= this.#highest - USABLE_BITS) return false;
+    if (seq > this.#highest) this.#slideTo(seq);
+    const word = Math.floor(seq / 32) % this.#bits.length;
+    const bit = 1 << (seq % 32);
     if ((this.#bits[word]! & bit) !== 0) return false;
     this.#bits[word]! |= bit;
     return true;
   }
 
   /** Slides the window, clearing the words that it reuses. */
-  #moveTo(highest: number): void {
+  #slideTo(highest: number): void {
     const { length } = this.#bits;
-    const from = Math.floor(this.#highest / 32) + 1;
-    const to = Math.floor(highest / 32);
-    for (let word = Math.max(from, to - length + 1); word <= to; word++) {
+    const firstWord = Math.floor(this.#highest / 32) + 1;
+    const lastWord = Math.floor(highest / 32);
+    for (let word = Math.max(firstWord, lastWord - length + 1); word <= lastWord; word++) {
       this.#bits[word % length] = 0;
     }
     this.#highest = highest;

@@ -12,11 +12,11 @@
 import { hkdfSync, scryptSync } from "node:crypto";
 import { KEY_BYTES } from "./aead.ts";
 
-const PREFIX = "mpcomm-secret-1-";
+const SECRET_PREFIX = "mpcomm-secret-1-";
 
 /** Formats a secret as one line. */
 export function formatSecret(secret: Uint8Array): string {
-  return PREFIX + secret.toBase64({ alphabet: "base64url", omitPadding: true });
+  return SECRET_PREFIX + secret.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 /**
@@ -25,14 +25,18 @@ export function formatSecret(secret: Uint8Array): string {
  */
 export function parseSecret(text: string): Uint8Array | string {
   const lines = text.split(/\r\n|\n|\r/).map((line) => line.replace(/#.*/, "").trim());
-  const [line, ...more] = lines.filter((line) => line !== "");
+  const [line, ...extraLines] = lines.filter((line) => line !== "");
   if (line === undefined) return "this file is empty: create a secret with mpcomm secret > FILE";
-  if (!line.startsWith(PREFIX)) return "this isn't a secret: create one with mpcomm secret > FILE";
-  if (more.length > 0) {
+  if (!line.startsWith(SECRET_PREFIX)) {
+    return "this isn't a secret: create one with mpcomm secret > FILE";
+  }
+  if (extraLines.length > 0) {
     return "this file has more than a secret in it: keep only the line with the secret";
   }
   try {
-    const secret = Uint8Array.fromBase64(line.slice(PREFIX.length), { alphabet: "base64url" });
+    const secret = Uint8Array.fromBase64(line.slice(SECRET_PREFIX.length), {
+      alphabet: "base64url",
+    });
     if (secret.length === KEY_BYTES) return secret;
   } catch {
     // The line is truncated or has invalid characters.
@@ -44,7 +48,7 @@ export function parseSecret(text: string): Uint8Array | string {
  * Each guess at a passphrase costs 128 MiB and about half a second. These are the scrypt (RFC 7914)
  * parameters that OWASP recommends for storing passwords.
  */
-const COST = { N: 2 ** 17, r: 8, p: 1, maxmem: 2 ** 28 };
+const SCRYPT_COST = { N: 2 ** 17, r: 8, p: 1, maxmem: 2 ** 28 };
 
 /**
  * Derives a secret from a passphrase. Every member must get the same result, so the salt is fixed.
@@ -52,7 +56,7 @@ const COST = { N: 2 ** 17, r: 8, p: 1, maxmem: 2 ** 28 };
  */
 export function stretchPassphrase(passphrase: string): Uint8Array {
   const normalized = passphrase.normalize("NFKC").trim().replace(/\s+/g, " ");
-  return new Uint8Array(scryptSync(normalized, "mpcomm passphrase 1", KEY_BYTES, COST));
+  return new Uint8Array(scryptSync(normalized, "mpcomm passphrase 1", KEY_BYTES, SCRYPT_COST));
 }
 
 /** Derives the key for connections, which is independent of the datagram keys. */

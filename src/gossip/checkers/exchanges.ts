@@ -23,10 +23,12 @@ import type { GossipViolation } from "./violation.ts";
  */
 export function checkExchanges({ exchanges, limits }: GossipHistory): GossipViolation | null {
   for (const { node, steps } of exchanges) {
-    const heard = new HeardRumors(limits.maxPieces);
+    const seenRumors = new HeardRumors(limits.maxPieces);
     for (const step of steps) {
-      if (step.step === "heard") heard.add({ origin: 0, run: step.rumor.run, seq: step.rumor.seq });
-      const problem = checkStep(step, heard, limits.exchange);
+      if (step.step === "heard") {
+        seenRumors.add({ origin: 0, run: step.rumor.run, seq: step.rumor.seq });
+      }
+      const problem = checkStep(step, seenRumors, limits.exchange);
       if (problem === null) continue;
       const { at } = step;
       const witness = `at ${formatTime(at)}, node ${node} ${problem}`;
@@ -36,64 +38,76 @@ export function checkExchanges({ exchanges, limits }: GossipHistory): GossipViol
   return null;
 }
 
-function checkStep(step: ExchangeStep, heard: HeardRumors, limits: ExchangeLimits): string | null {
+function checkStep(
+  step: ExchangeStep,
+  seenRumors: HeardRumors,
+  limits: ExchangeLimits,
+): string | null {
   switch (step.step) {
     case "opened": {
       const { message } = step.sent;
-      if (message.type === "digest" && message.isQuestion) return checkDigest(message, heard);
+      if (message.type === "digest" && message.isQuestion) return checkDigest(message, seenRumors);
       return "started an exchange with something other than a question";
     }
     case "digest": {
-      const [first, ...rest] = step.sent;
-      if (first?.message.type !== "supply" || first.to !== step.from) {
+      const [firstSent, ...laterSent] = step.sent;
+      if (firstSent?.message.type !== "supply" || firstSent.to !== step.from) {
         return "didn't answer a digest with a supply";
       }
-      const missing = step.kept.filter((rumor) => !isListed(step.message, rumor));
-      const hasMoreToGet = step.message.isQuestion && !hasAll(heard, step.message);
-      return checkSupply(first.message, missing, limits) ??
-        checkReply(rest, hasMoreToGet ? step.from : null, heard);
+      const missingRumors = step.kept.filter((rumor) => !isListed(step.message, rumor));
+      const needsMore = step.message.isQuestion && !hasAllListed(seenRumors, step.message);
+      return checkSupply(firstSent.message, missingRumors, limits) ??
+        checkReply(laterSent, needsMore ? step.from : null, seenRumors);
     }
     case "supply": {
-      if (!step.message.rumors.every(({ run, seq }) => heard.has(runRumorKey(run, seq)))) {
+      if (!step.message.rumors.every(({ run, seq }) => seenRumors.has(runRumorKey(run, seq)))) {
         return "ignored a rumor in a supply";
       }
-      const hasMoreToGet = step.message.isMore && step.isAnyNew;
-      return checkReply(step.sent, hasMoreToGet ? step.from : null, heard);
+      const needsMore = step.message.isMore && step.isAnyNew;
+      return checkReply(step.sent, needsMore ? step.from : null, seenRumors);
     }
     default:
       return null; // The other steps only matter for the schedule.
   }
 }
 
-function checkDigest(digest: Digest, heard: HeardRumors): string | null {
-  if (!hasAll(heard, digest)) return "sent a digest with a rumor that it hadn't heard";
-  let listed = 0;
+function checkDigest(digest: Digest, seenRumors: HeardRumors): string | null {
+  if (!hasAllListed(seenRumors, digest)) return "sent a digest with a rumor that it hadn't heard";
+  let listedCount = 0;
   for (const { pieces } of digest.entries) {
-    for (const [first, last] of pieces) listed += last - first + 1;
+    for (const [first, last] of pieces) listedCount += last - first + 1;
   }
-  return listed === heard.size ? null : `listed ${listed} of its ${heard.size} rumors in a digest`;
+  return listedCount === seenRumors.size
+    ? null
+    : `listed ${listedCount} of its ${seenRumors.size} rumors in a digest`;
 }
 
-/** @param missing The rumors that the supplier stores and the digest doesn't list, oldest first. */
+/**
+ * @param missingRumors The rumors that the supplier stores and the digest doesn't list, oldest
+ * first.
+ */
 function checkSupply(
   { rumors, isMore }: Supply,
-  missing: readonly Rumor[],
+  missingRumors: readonly Rumor[],
   { supplyRumors, supplyUnits }: ExchangeLimits,
 ): string | null {
-  let units = 0;
-  const fitting = missing.filter(({ text }, i) => {
-    units += text.length;
-    return i === 0 || (i < supplyRumors && units <= supplyUnits);
+  let totalUnits = 0;
+  const expectedRumors = missingRumors.filter(({ text }, i) => {
+    totalUnits += text.length;
+    return i === 0 || (i < supplyRumors && totalUnits <= supplyUnits);
   });
-  if (rumors.length !== fitting.length) {
-    return `supplied ${rumors.length} rumors instead of ${fitting.length}, where ${missing.length} ` +
+  if (rumors.length !== expectedRumors.length) {
+    return `supplied ${rumors.length} rumors instead of ${expectedRumors.length}, where ${missingRumors.length} ` +
       "were missing";
   }
-  const isSame = ({ run, seq, hops }: Rumor, i: number) =>
-    run === fitting[i]!.run && seq === fitting[i]!.seq && hops === fitting[i]!.hops + 1;
-  if (!rumors.every(isSame)) return "didn't supply the oldest missing rumors, with one more hop";
-  if (isMore === fitting.length < missing.length) return null;
-  return `supplied ${rumors.length} of ${missing.length} rumors, and said that there ` +
+  const isExpected = ({ run, seq, hops }: Rumor, i: number) =>
+    run === expectedRumors[i]!.run && seq === expectedRumors[i]!.seq &&
+    hops === expectedRumors[i]!.hops + 1;
+  if (!rumors.every(isExpected)) {
+    return "didn't supply the oldest missing rumors, with one more hop";
+  }
+  if (isMore === expectedRumors.length < missingRumors.length) return null;
+  return `supplied ${rumors.length} of ${missingRumors.length} rumors, and said that there ` +
     (isMore ? "are more" : "are no more");
 }
 
@@ -101,7 +115,7 @@ function checkSupply(
 function checkReply(
   sent: readonly ExchangeMessage[],
   partner: string | null,
-  heard: HeardRumors,
+  seenRumors: HeardRumors,
 ): string | null {
   if (partner === null) return sent.length === 0 ? null : "prolonged an exchange without need";
   const [reply] = sent;
@@ -109,7 +123,7 @@ function checkReply(
     return "didn't ask its partner for the rumors that it was missing";
   }
   if (reply.message.isQuestion) return "replied with a question, which may go on forever";
-  return checkDigest(reply.message, heard);
+  return checkDigest(reply.message, seenRumors);
 }
 
 function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
@@ -118,16 +132,18 @@ function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
   );
 }
 
-function hasAll(heard: HeardRumors, { entries }: Digest): boolean {
+function hasAllListed(seenRumors: HeardRumors, { entries }: Digest): boolean {
   for (const { run, pieces } of entries) {
     for (const [first, last] of pieces) {
-      for (let seq = first; seq <= last; seq++) if (!heard.has(runRumorKey(run, seq))) return false;
+      for (let seq = first; seq <= last; seq++) {
+        if (!seenRumors.has(runRumorKey(run, seq))) return false;
+      }
     }
   }
   return true;
 }
 
-/** Runs are unique in a simulation, so the origin isn't needed. */
+/** Returns a rumor's key without its origin, since `run` is unique in a simulation. */
 function runRumorKey(run: number, seq: number): string {
   return rumorKey({ origin: 0, run, seq });
 }

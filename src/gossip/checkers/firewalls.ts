@@ -10,21 +10,23 @@ import type { GossipViolation } from "./violation.ts";
  * allowed once.
  */
 export function checkFirewalls({ events, firewalls }: GossipHistory): GossipViolation | null {
-  for (const { description, isolated, at: since, recoveredAt } of firewalls) {
-    const reported = new Set<string>();
+  for (const { description, isolated, at: raisedAt, recoveredAt } of firewalls) {
+    const reportedPairs = new Set<string>();
     for (const event of events) {
       if (event.event !== "peer" || event.isUp) continue;
       const { node, other, at } = event;
-      if (at < since || at >= recoveredAt) continue;
-      const isCutOff = node === isolated || other === isolated;
+      if (at < raisedAt || at >= recoveredAt) continue;
+      const involvesIsolatedNode = node === isolated || other === isolated;
       const key = `${node} ${other}`;
-      if (isCutOff && !reported.has(key)) {
-        reported.add(key);
+      if (involvesIsolatedNode && !reportedPairs.has(key)) {
+        reportedPairs.add(key);
         continue;
       }
       const witness = `node ${node} reported node ${other} as down at ${formatTime(at)}, ` +
-        `${isCutOff ? "for the second time" : "although others reached it"}; the only fault ` +
-        `since ${formatTime(since)} was ${description}`;
+        `${
+          involvesIsolatedNode ? "for the second time" : "although others reached it"
+        }; the only fault ` +
+        `since ${formatTime(raisedAt)} was ${description}`;
       const place = { message: null, processes: [node, other], at };
       return { property: "reachable", witness, place };
     }

@@ -5,7 +5,10 @@ import type { GossipHistory } from "../history/gossip_history.ts";
 import { measurePropagation, type Propagation } from "../history/propagation.ts";
 import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts";
 
-/** Checks the propagation of each event after the network settled against its time limit. */
+/**
+ * Checks that each rumor and membership change after the network settled reached all nodes within
+ * its latency bound.
+ */
 export function checkPace(history: GossipHistory): GossipViolation | null {
   const { limits, endAt } = history;
   for (const propagation of measurePropagation(history)) {
@@ -13,23 +16,23 @@ export function checkPace(history: GossipHistory): GossipViolation | null {
     const limitMs = limits.paceMs[what];
     const isLate = Math.min(knownAt, endAt) - at > limitMs;
     if (!isLate && !(isLost && limitMs < Infinity)) continue;
-    const late = [...missing.values()];
+    const uninformedNodes = [...missing.values()];
     const outcome = isLost
       ? "its node left before any other had it"
       : (knownAt === Infinity
-        ? `node ${late.join(", ")} still hadn't learned of it at ${formatTime(endAt)}`
+        ? `node ${uninformedNodes.join(", ")} still hadn't learned of it at ${formatTime(endAt)}`
         : `the last node learned of it only at ${formatTime(knownAt)}`) +
         `, though the limit is ${formatTime(limitMs)}`;
-    const witness = `${describe(propagation)} at ${formatTime(at)}, and ${outcome}`;
+    const witness = `${describeTrigger(propagation)} at ${formatTime(at)}, and ${outcome}`;
     const place = rumor === null
-      ? { message: null, processes: [node, ...late], at }
-      : rumorLocation(rumor, late, at);
+      ? { message: null, processes: [node, ...uninformedNodes], at }
+      : rumorLocation(rumor, uninformedNodes, at);
     return { property: "pace", witness, place };
   }
   return null;
 }
 
-function describe({ what, node, rumor }: Propagation): string {
+function describeTrigger({ what, node, rumor }: Propagation): string {
   if (rumor !== null) return `${formatRumor(rumor)} was said`;
   return what === "up" ? `node ${node} started` : `node ${node} exited`;
 }

@@ -1,4 +1,4 @@
-/** Checks the nodes' measures of how far their own rumors have spread. */
+/** Checks each node's count of how many other nodes its own rumors have reached. */
 
 import type { ProcessId } from "../../base/process.ts";
 import {
@@ -15,20 +15,21 @@ import { formatRumor, type GossipViolation, rumorLocation } from "./violation.ts
  */
 export function checkMeasured(history: GossipHistory): GossipViolation | null {
   const { finalStates, events, endAt, limits } = history;
-  const heardAt = receiversByRumor(history);
-  const stable = stableNodes(history);
+  const receiverSets = receiversByRumor(history);
+  const stableNodeIds = stableNodes(history);
   for (const [node, state] of finalStates.entries()) {
     if (state === null || state.reached.length === 0) continue;
-    const said = events.filter((event): event is RumorSaid =>
+    const createdRumors = events.filter((event): event is RumorSaid =>
       event.event === "said" && event.run === state.run
     ).slice(-state.reached.length);
-    for (const [i, { seq, at }] of said.entries()) {
+    for (const [i, { seq, at }] of createdRumors.entries()) {
       const rumor: SaidRumor = { origin: node, run: state.run, seq };
-      const receivers = heardAt.get(rumorKey(rumor)) ?? new Set();
+      const receivers = receiverSets.get(rumorKey(rumor)) ?? new Set();
       const reached = state.reached[i]!;
       // A process that has just started doesn't have the membership list yet.
-      const isReliable = limits.areReceiptsReliable && at >= history.settledAt && stable.has(node);
-      const minReached = isReliable ? receivers.intersection(stable).size : 0;
+      const isReliable = limits.areReceiptsReliable && at >= history.settledAt &&
+        stableNodeIds.has(node);
+      const minReached = isReliable ? receivers.intersection(stableNodeIds).size : 0;
       if (reached >= minReached && reached <= receivers.size) continue;
       const witness =
         `at the end, node ${node} counted ${formatRumor(rumor)} as having reached ${reached} ` +
@@ -51,9 +52,11 @@ function receiversByRumor({ events }: GossipHistory): Map<string, Set<ProcessId>
 
 /** Returns the nodes that stayed up after the network settled. */
 function stableNodes({ events, finalStates, settledAt }: GossipHistory): Set<ProcessId> {
-  const stable = new Set([...finalStates.keys()].filter((node) => finalStates[node] !== null));
+  const stableNodeIds = new Set(
+    [...finalStates.keys()].filter((node) => finalStates[node] !== null),
+  );
   for (const { event, node, at } of events) {
-    if (event === "began" && at >= settledAt) stable.delete(node);
+    if (event === "began" && at >= settledAt) stableNodeIds.delete(node);
   }
-  return stable;
+  return stableNodeIds;
 }

@@ -14,32 +14,32 @@ import { type GossipViolation, processKey } from "./violation.ts";
  */
 export function checkMembers(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
-  return findFalseEvent(history) ?? findDifference(history);
+  return findFalseEvent(history) ?? findListMismatch(history);
 }
 
 /** Finds an up or down event that no start or exit of either node explains. */
 function findFalseEvent({ events, settledAt }: GossipHistory): GossipViolation | null {
-  const since = events.filter(({ at }) => at >= settledAt);
-  const started = new Set<ProcessId>();
-  const ending = new Map<ProcessId, number>();
-  for (const { event, node } of since) {
-    if (event === "ended") ending.set(node, (ending.get(node) ?? 0) + 1);
+  const settledEvents = events.filter(({ at }) => at >= settledAt);
+  const startedNodes = new Set<ProcessId>();
+  const pendingExitCounts = new Map<ProcessId, number>();
+  for (const { event, node } of settledEvents) {
+    if (event === "ended") pendingExitCounts.set(node, (pendingExitCounts.get(node) ?? 0) + 1);
   }
-  const away = new Set<ProcessId>();
-  for (const event of since) {
+  const downNodes = new Set<ProcessId>();
+  for (const event of settledEvents) {
     const { node, at } = event;
     if (event.event === "began") {
-      started.add(node);
-      away.delete(node);
+      startedNodes.add(node);
+      downNodes.delete(node);
     } else if (event.event === "ended") {
-      away.add(node);
-      ending.set(node, ending.get(node)! - 1);
+      downNodes.add(node);
+      pendingExitCounts.set(node, pendingExitCounts.get(node)! - 1);
     } else if (event.event === "peer") {
       const { other, isUp } = event;
       // A node that leaves gracefully is reported down before it exits.
       const isExplained = isUp
-        ? started.has(other) || started.has(node)
-        : away.has(other) || (ending.get(other) ?? 0) > 0;
+        ? startedNodes.has(other) || startedNodes.has(node)
+        : downNodes.has(other) || (pendingExitCounts.get(other) ?? 0) > 0;
       if (isExplained) continue;
       const witness = `although there had been no faults since ${formatTime(settledAt)}, ` +
         `node ${node} reported node ${other} as ${isUp ? "up" : "down"} at ${formatTime(at)}`;
@@ -49,18 +49,26 @@ function findFalseEvent({ events, settledAt }: GossipHistory): GossipViolation |
   return null;
 }
 
-function findDifference({ finalStates, endAt }: GossipHistory): GossipViolation | null {
-  const up = [...finalStates.keys()].filter((node) => finalStates[node] !== null);
+function findListMismatch({ finalStates, endAt }: GossipHistory): GossipViolation | null {
+  const upNodes = [...finalStates.keys()].filter((node) => finalStates[node] !== null);
   for (const [node, state] of finalStates.entries()) {
     if (state === null) continue;
-    const missing = up.filter((other) => !state.up.includes(other));
-    const tooMany = state.up.filter((other) => !up.includes(other));
-    const seen = `at the end, node ${node}`;
-    if (missing.length > 0) {
-      return violationAt(node, endAt, `${seen} did not see node ${missing.join(", ")}`);
+    const missingNodes = upNodes.filter((other) => !state.up.includes(other));
+    const extraNodes = state.up.filter((other) => !upNodes.includes(other));
+    const witnessPrefix = `at the end, node ${node}`;
+    if (missingNodes.length > 0) {
+      return violationAt(
+        node,
+        endAt,
+        `${witnessPrefix} did not see node ${missingNodes.join(", ")}`,
+      );
     }
-    if (tooMany.length > 0) {
-      return violationAt(node, endAt, `${seen} saw node ${tooMany.join(", ")}, which was not up`);
+    if (extraNodes.length > 0) {
+      return violationAt(
+        node,
+        endAt,
+        `${witnessPrefix} saw node ${extraNodes.join(", ")}, which was not up`,
+      );
     }
   }
   return null;
@@ -75,20 +83,20 @@ function violationAt(node: ProcessId, at: Millis, witness: string): GossipViolat
  * up, and no event about itself.
  */
 export function checkPeers({ events }: GossipHistory): GossipViolation | null {
-  const up = new Set<string>();
+  const upPairs = new Set<string>();
   for (const event of events) {
     if (event.event !== "peer") continue;
     const { node, other, isUp, at } = event;
     const key = `${processKey(event)} ${other}`;
-    if (node !== other && up.has(key) !== isUp) {
-      if (isUp) up.add(key);
-      else up.delete(key);
+    if (node !== other && upPairs.has(key) !== isUp) {
+      if (isUp) upPairs.add(key);
+      else upPairs.delete(key);
       continue;
     }
-    const what = node === other ? "itself" : `node ${other}`;
-    const again = node === other ? "" : ", as it already was";
-    const witness = `node ${node} was notified at ${formatTime(at)} that ${what} is ` +
-      `${isUp ? "up" : "down"}${again}`;
+    const subject = node === other ? "itself" : `node ${other}`;
+    const repeatNote = node === other ? "" : ", as it already was";
+    const witness = `node ${node} was notified at ${formatTime(at)} that ${subject} is ` +
+      `${isUp ? "up" : "down"}${repeatNote}`;
     return { property: "peers", witness, place: { message: null, processes: [node], at } };
   }
   return null;

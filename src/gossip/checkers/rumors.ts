@@ -17,18 +17,18 @@ import { formatRumor, type GossipViolation, processKey, rumorLocation } from "./
 
 /** Checks that each process delivers each rumor at most once. */
 export function checkOnce({ events }: GossipHistory): GossipViolation | null {
-  const heardAt = new Map<string, number>();
+  const deliveredAt = new Map<string, number>();
   for (const event of events) {
     if (event.event !== "heard") continue;
     const key = `${processKey(event)} ${rumorKey(event.rumor)}`;
-    const before = heardAt.get(key);
-    if (before !== undefined) {
+    const firstDeliveryAt = deliveredAt.get(key);
+    if (firstDeliveryAt !== undefined) {
       const witness = `node ${event.node} heard ${formatRumor(event.rumor)} again at ` +
-        `${formatTime(event.at)}, after hearing it at ${formatTime(before)}`;
+        `${formatTime(event.at)}, after hearing it at ${formatTime(firstDeliveryAt)}`;
       const place = rumorLocation(event.rumor, [event.node], event.at);
       return { property: "once", witness, place };
     }
-    heardAt.set(key, event.at);
+    deliveredAt.set(key, event.at);
   }
   return null;
 }
@@ -38,24 +38,24 @@ export function checkOnce({ events }: GossipHistory): GossipViolation | null {
  * deliver their own rumors.
  */
 export function checkIntact({ events }: GossipHistory): GossipViolation | null {
-  const said = new Map<string, RumorSaid>();
-  const unheard = new Map<string, RumorSaid>();
+  const createdRumors = new Map<string, RumorSaid>();
+  const undeliveredOwnRumors = new Map<string, RumorSaid>();
   for (const event of events) {
     if (event.event === "said") {
       const key = rumorKey({ origin: event.node, run: event.run, seq: event.seq });
-      said.set(key, event);
-      unheard.set(key, event);
+      createdRumors.set(key, event);
+      undeliveredOwnRumors.set(key, event);
     } else if (event.event === "heard") {
       const key = rumorKey(event.rumor);
-      const witness = checkDelivery(event, said.get(key));
+      const witness = checkDelivery(event, createdRumors.get(key));
       if (witness !== null) {
         const place = rumorLocation(event.rumor, [event.node], event.at);
         return { property: "intact", witness, place };
       }
-      if (event.by === "self") unheard.delete(key);
+      if (event.by === "self") undeliveredOwnRumors.delete(key);
     }
   }
-  for (const { node, run, at, seq } of unheard.values()) {
+  for (const { node, run, at, seq } of undeliveredOwnRumors.values()) {
     const witness = `node ${node} didn't hear its own rumor ${seq}, said at ` +
       formatTime(at);
     const place = rumorLocation({ origin: node, run, seq }, [node], at);
@@ -64,17 +64,20 @@ export function checkIntact({ events }: GossipHistory): GossipViolation | null {
   return null;
 }
 
-function checkDelivery({ rumor, text, node, at, by }: RumorHeard, said?: RumorSaid): string | null {
-  const heard = `node ${node} heard ${formatRumor(rumor)} at ${formatTime(at)}`;
-  if (said === undefined) return `${heard}, which no node had said`;
-  if (text !== said.text) return `${heard} with a different text`;
-  const isOwn = said.node === node && by === "self";
-  return by === "self" && !isOwn ? `${heard} as its own` : null;
+function checkDelivery(
+  { rumor, text, node, at, by }: RumorHeard,
+  creation?: RumorSaid,
+): string | null {
+  const witnessPrefix = `node ${node} heard ${formatRumor(rumor)} at ${formatTime(at)}`;
+  if (creation === undefined) return `${witnessPrefix}, which no node had said`;
+  if (text !== creation.text) return `${witnessPrefix} with a different text`;
+  const isOwn = creation.node === node && by === "self";
+  return by === "self" && !isOwn ? `${witnessPrefix} as its own` : null;
 }
 
 /**
  * Checks that no process has a hot rumor at the end, and that no rumor was sent after the network
- * became quiet. Skips a run that ended before the network settled.
+ * became quiescent. Skips a run that ended before the network settled.
  */
 export function checkSilent(
   { finalStates, sendCounts, settledAt, quietAt, endAt }: GossipHistory,
@@ -88,12 +91,14 @@ export function checkSilent(
     const place = { message: null, processes: [node], at: endAt };
     return { property: "silent", witness, place };
   }
-  const late = sendCounts.find(({ lastAt }) => lastAt > quietAt);
-  if (late === undefined) return null;
+  const lateSend = sendCounts.find(({ lastAt }) => lastAt > quietAt);
+  if (lateSend === undefined) return null;
   const witness =
-    `node ${late.node} sent ${formatRumor(late.rumor)} at ${formatTime(late.lastAt)}, though all ` +
+    `node ${lateSend.node} sent ${formatRumor(lateSend.rumor)} at ${
+      formatTime(lateSend.lastAt)
+    }, though all ` +
     `nodes had every rumor from ${formatTime(quietAt)} on`;
-  const place = rumorLocation(late.rumor, [late.node], late.lastAt);
+  const place = rumorLocation(lateSend.rumor, [lateSend.node], lateSend.lastAt);
   return { property: "silent", witness, place };
 }
 
@@ -103,12 +108,14 @@ export function checkSilent(
  */
 export function checkBounded(history: GossipHistory): GossipViolation | null {
   const { sendCounts, limits } = history;
-  const excess = sendCounts.find(({ times }) => times > limits.maxSends);
-  if (excess !== undefined) {
+  const excessiveSends = sendCounts.find(({ times }) => times > limits.maxSends);
+  if (excessiveSends !== undefined) {
     const witness =
-      `node ${excess.node} sent ${formatRumor(excess.rumor)} ${excess.times} times, but at most ` +
+      `node ${excessiveSends.node} sent ${
+        formatRumor(excessiveSends.rumor)
+      } ${excessiveSends.times} times, but at most ` +
       `${limits.maxSends} are allowed`;
-    const place = rumorLocation(excess.rumor, [excess.node], excess.lastAt);
+    const place = rumorLocation(excessiveSends.rumor, [excessiveSends.node], excessiveSends.lastAt);
     return { property: "bounded", witness, place };
   }
   for (const { rumor, times } of totalSends(history)) {
@@ -126,26 +133,29 @@ export function checkBounded(history: GossipHistory): GossipViolation | null {
  */
 function totalSends(history: GossipHistory): Iterable<Pick<RumorSendCount, "rumor" | "times">> {
   const { sendCounts, events, settledAt } = history;
-  const byRumor = new Map<string, { readonly rumor: RumorSendCount["rumor"]; times: number }>();
-  const saidAt = new Map<string, Millis>();
+  const totalByRumor = new Map<
+    string,
+    { readonly rumor: RumorSendCount["rumor"]; times: number }
+  >();
+  const createdAt = new Map<string, Millis>();
   /** A leaving node repeats its unconfirmed rumors until another node answers. */
-  const left = new Set<number>();
+  const departedRuns = new Set<number>();
   for (const event of events) {
-    if (event.event === "ended" && event.isGraceful) left.add(event.run);
+    if (event.event === "ended" && event.isGraceful) departedRuns.add(event.run);
     if (event.event !== "said" || event.at < settledAt) continue;
     const rumor = { origin: event.node, run: event.run, seq: event.seq };
-    byRumor.set(rumorKey(rumor), { rumor, times: 0 });
-    saidAt.set(rumorKey(rumor), event.at);
+    totalByRumor.set(rumorKey(rumor), { rumor, times: 0 });
+    createdAt.set(rumorKey(rumor), event.at);
   }
   const departures = measurePropagation(history).filter(({ what }) => what === "down");
   for (const { rumor, run, times, lastAt } of sendCounts) {
     const key = rumorKey(rumor);
-    const sum = byRumor.get(key);
-    if (sum === undefined || left.has(run)) continue;
-    sum.times += times;
-    if (departures.some(({ at, knownAt }) => lastAt >= at && saidAt.get(key)! <= knownAt)) {
-      byRumor.delete(key);
+    const total = totalByRumor.get(key);
+    if (total === undefined || departedRuns.has(run)) continue;
+    total.times += times;
+    if (departures.some(({ at, knownAt }) => lastAt >= at && createdAt.get(key)! <= knownAt)) {
+      totalByRumor.delete(key);
     }
   }
-  return byRumor.values();
+  return totalByRumor.values();
 }

@@ -21,36 +21,38 @@ const MAX_OVERHEAD_BYTES = 1000;
  * no process tracks more gaps than allowed.
  */
 export function checkKept(history: GossipHistory): GossipViolation | null {
-  return findStoreError(history) ?? findOldGap(history);
+  return findStoreError(history) ?? findDeliveryInSkippedGap(history);
 }
 
 /** Finds a rumor that was delivered although its gap should have been skipped. */
-function findOldGap({ events, limits: { maxPieces } }: GossipHistory): GossipViolation | null {
+function findDeliveryInSkippedGap(
+  { events, limits: { maxPieces } }: GossipHistory,
+): GossipViolation | null {
   if (maxPieces === Infinity) return null;
-  const heard = new Map<number, HeardRumors>();
+  const seenByRun = new Map<number, HeardRumors>();
   for (const event of events) {
     if (event.event !== "heard") continue;
     const { node, run, rumor, at } = event;
-    const before = heard.getOrInsertComputed(run, () => new HeardRumors(maxPieces));
-    if (before.has(rumorKey(rumor))) {
+    const seenRumors = seenByRun.getOrInsertComputed(run, () => new HeardRumors(maxPieces));
+    if (seenRumors.has(rumorKey(rumor))) {
       const witness =
         `node ${node} heard ${formatRumor(rumor)}, though it should have skipped the gap that ` +
         `contained it: it may track only ${maxPieces} ranges`;
       return { property: "kept", witness, place: rumorLocation(rumor, [node], at) };
     }
-    before.add(rumor);
+    seenRumors.add(rumor);
   }
   return null;
 }
 
 function findStoreError(history: GossipHistory): GossipViolation | null {
-  const heard = heardByRun(history);
+  const deliveries = deliveriesByRun(history);
   for (const [node, state] of history.finalStates.entries()) {
     if (state === null) continue;
     const error = checkStore(
       node,
       state,
-      [...heard.get(state.run)?.values() ?? []],
+      [...deliveries.get(state.run)?.values() ?? []],
       history.limits,
     );
     if (error === null) continue;
@@ -70,56 +72,60 @@ interface StoreError {
 function checkStore(
   node: ProcessId,
   { kept }: GossipNodeState,
-  heard: readonly RumorHeard[],
+  deliveries: readonly RumorHeard[],
   { keepRumors, keepBytes }: GossipLimits,
 ): StoreError | null {
-  const dropped = heard.length - kept.length;
-  const list = `at the end, the list of node ${node}`;
+  const evictedCount = deliveries.length - kept.length;
+  const witnessPrefix = `at the end, the list of node ${node}`;
   for (const [index, rumor] of kept.entries()) {
-    const expected = heard[dropped + index];
+    const expected = deliveries[evictedCount + index];
     if (expected !== undefined && rumorKey(expected.rumor) === rumorKey(rumor)) continue;
-    const witness = `${list} had ${formatRumor(rumor)} at position ${index + 1}, where ` +
+    const witness = `${witnessPrefix} had ${formatRumor(rumor)} at position ${index + 1}, where ` +
       (expected === undefined ? "nothing" : formatRumor(expected.rumor)) + " should be";
     return { witness, rumor };
   }
-  const bytes = sumBy(heard.slice(dropped), ({ text }) => 2 * text.length);
+  const bytes = sumBy(deliveries.slice(evictedCount), ({ text }) => 2 * text.length);
   if (kept.length > keepRumors || bytes > keepBytes) {
-    const witness = `${list} had ${kept.length} rumors of ${bytes} bytes, which is too many`;
+    const witness =
+      `${witnessPrefix} had ${kept.length} rumors of ${bytes} bytes, which is too many`;
     return { witness, rumor: null };
   }
-  const next = heard[dropped - 1];
-  if (next === undefined || kept.length === keepRumors) return null;
-  const maxBytes = bytes + 2 * next.text.length + MAX_OVERHEAD_BYTES * (kept.length + 1);
+  const lastEvicted = deliveries[evictedCount - 1];
+  if (lastEvicted === undefined || kept.length === keepRumors) return null;
+  const maxBytes = bytes + 2 * lastEvicted.text.length + MAX_OVERHEAD_BYTES * (kept.length + 1);
   if (maxBytes > keepBytes) return null;
-  const witness = `${list} was missing ${formatRumor(next.rumor)}, though there was room for it`;
-  return { witness, rumor: next.rumor };
+  const witness = `${witnessPrefix} was missing ${
+    formatRumor(lastEvicted.rumor)
+  }, though there was room for it`;
+  return { witness, rumor: lastEvicted.rumor };
 }
 
 /**
- * Checks that each process that is up at the end has seen every rumor in any of their stores. A
- * process's own rumors are in its store, as `kept` checks, unless the store was too small. Skips a
- * run that ended before the network settled.
+ * Checks that each process that is up at the end has seen every rumor in any of their stores. That
+ * includes each process's own rumors, unless its store was too small. Skips a run that ended before
+ * the network settled.
  */
 export function checkEverywhere(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
-  const heard = countedByRun(history);
-  const up = [...history.finalStates.entries()].filter(isUp);
-  const missing: { readonly rumor: SaidRumor; readonly at: ProcessId[] }[] = [];
-  const rumors = storedRumors(up.map(([, state]) => state));
-  let misses = 0;
+  const seenByRun = seenRumorsByRun(history);
+  const upNodes = [...history.finalStates.entries()].filter(isUp);
+  const missing: { readonly rumor: SaidRumor; readonly nodes: ProcessId[] }[] = [];
+  const rumors = storedRumors(upNodes.map(([, state]) => state));
+  let missCount = 0;
   for (const [key, rumor] of rumors) {
-    const at = up.filter(([, { run }]) => !heard.get(run)?.has(key)).map(([node]) => node);
-    if (at.length > 0) missing.push({ rumor, at });
-    misses += at.length;
+    const nodes = upNodes.filter(([, { run }]) => !seenByRun.get(run)?.has(key)).map(([node]) => node);
+    if (nodes.length > 0) missing.push({ rumor, nodes });
+    missCount += nodes.length;
   }
-  const [first] = missing;
-  if (first === undefined) return null;
+  const [firstMissing] = missing;
+  if (firstMissing === undefined) return null;
   // A rumor need not reach its origin.
-  const residue = misses / (rumors.size * Math.max(1, up.length - 1));
-  const witness = `at the end, ${formatRumor(first.rumor)} was in some node's list, but node ` +
-    `${first.at.join(", ")} hadn't heard it; ${missing.length} of ${rumors.size} rumors ` +
+  const residue = missCount / (rumors.size * Math.max(1, upNodes.length - 1));
+  const witness =
+    `at the end, ${formatRumor(firstMissing.rumor)} was in some node's list, but node ` +
+    `${firstMissing.nodes.join(", ")} hadn't heard it; ${missing.length} of ${rumors.size} rumors ` +
     `weren't everywhere, which is a residue of ${(100 * residue).toFixed(2)} %`;
-  const place = rumorLocation(first.rumor, first.at, history.endAt);
+  const place = rumorLocation(firstMissing.rumor, firstMissing.nodes, history.endAt);
   return { property: "everywhere", witness, place };
 }
 
@@ -130,26 +136,33 @@ function isUp(
 }
 
 /** Returns the rumors in all the stores. */
-function storedRumors(up: readonly GossipNodeState[]): Map<string, SaidRumor> {
-  return new Map(up.flatMap(({ kept }) => kept.map((rumor) => [rumorKey(rumor), rumor] as const)));
+function storedRumors(upNodes: readonly GossipNodeState[]): Map<string, SaidRumor> {
+  return new Map(
+    upNodes.flatMap(({ kept }) => kept.map((rumor) => [rumorKey(rumor), rumor] as const)),
+  );
 }
 
 /** Returns the rumors that count as seen at each process. */
-function countedByRun({ events, limits }: GossipHistory): Map<number, HeardRumors> {
-  const heard = new Map<number, HeardRumors>();
+function seenRumorsByRun({ events, limits }: GossipHistory): Map<number, HeardRumors> {
+  const seenByRun = new Map<number, HeardRumors>();
   for (const event of events) {
     if (event.event !== "heard") continue;
-    heard.getOrInsertComputed(event.run, () => new HeardRumors(limits.maxPieces)).add(event.rumor);
+    seenByRun.getOrInsertComputed(event.run, () => new HeardRumors(limits.maxPieces)).add(
+      event.rumor,
+    );
   }
-  return heard;
+  return seenByRun;
 }
 
 /** Returns each process's deliveries by rumor, in order of first delivery. */
-function heardByRun({ events }: GossipHistory): Map<number, Map<string, RumorHeard>> {
-  const heard = new Map<number, Map<string, RumorHeard>>();
+function deliveriesByRun({ events }: GossipHistory): Map<number, Map<string, RumorHeard>> {
+  const deliveries = new Map<number, Map<string, RumorHeard>>();
   for (const event of events) {
     if (event.event !== "heard") continue;
-    heard.getOrInsertComputed(event.run, () => new Map()).getOrInsert(rumorKey(event.rumor), event);
+    deliveries.getOrInsertComputed(event.run, () => new Map()).getOrInsert(
+      rumorKey(event.rumor),
+      event,
+    );
   }
-  return heard;
+  return deliveries;
 }

@@ -13,7 +13,7 @@ export interface GossipViolation {
   readonly property: GossipProperty;
   /** One sentence without a full stop. */
   readonly witness: string;
-  /** Where in the run to look. */
+  /** Where in the run the violation occurred. */
   readonly place: ViolationLocation;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The recorded anti-entropy steps of one process: its digests and supplies, and the events that
- * should trigger them.
+ * The recorded anti-entropy steps of one process: its digests, its supplies (replies with the
+ * rumors that a digest is missing), and the events that should trigger them.
  */
 
 import type { Millis, ProcessId } from "../../base/process.ts";
@@ -58,16 +58,14 @@ export interface ExchangeLog {
 export interface ExchangeLimits {
   /** The mean time between two exchanges; null if anti-entropy is off. */
   readonly intervalMs: Millis | null;
-  /** The maximum number of rumors in a supply. */
   readonly supplyRumors: number;
   /** The maximum number of UTF-16 units in a supply of several rumors. */
   readonly supplyUnits: number;
-  /** An early exchange starts within this time. */
+  /** An exchange that is triggered ahead of schedule starts within this time. */
   readonly soonMs: Millis;
   /** A digest without an answer is repeated after this time. */
   readonly answerMs: Millis;
-  /** How often it is repeated. */
+  /** How often an unanswered digest is repeated. */
   readonly retries: number;
-  /** How late a timer may fire. */
   readonly lateMs: Millis;
 }

@@ -3,20 +3,21 @@
 import type { Millis, ProcessId } from "../../base/process.ts";
 import type { ExchangeLimits, ExchangeLog } from "./exchange_steps.ts";
 
-/** Identifies a rumor by its origin, the origin's process, and a sequence number. */
+/**
+ * Identifies a rumor by its origin node, that node's incarnation (`run`), and a sequence number.
+ */
 export interface SaidRumor {
   readonly origin: ProcessId;
   readonly run: number;
   readonly seq: number;
 }
 
-/** A process of a node. `run` is unique in the whole simulation. */
+/** One incarnation of a node, from start to exit. `run` numbers it uniquely in the simulation. */
 export interface NodeRun {
   readonly node: ProcessId;
   readonly run: number;
 }
 
-/** An event at a process. */
 interface ProcessEvent extends NodeRun {
   readonly at: Millis;
 }
@@ -26,7 +27,7 @@ interface ProcessStarted extends ProcessEvent {
 }
 
 /** A process crashed or left. */
-interface ProcessEnded extends ProcessEvent {
+interface ProcessExited extends ProcessEvent {
   readonly event: "ended";
   /** Whether it left gracefully, with time to get its rumors confirmed. */
   readonly isGraceful: boolean;
@@ -54,7 +55,7 @@ interface PeerChanged extends ProcessEvent {
   readonly isUp: boolean;
 }
 
-export type GossipEvent = ProcessStarted | ProcessEnded | RumorSaid | RumorHeard | PeerChanged;
+export type GossipEvent = ProcessStarted | ProcessExited | RumorSaid | RumorHeard | PeerChanged;
 
 /**
  * How often a process sent a rumor by rumor mongering. A large rumor counts when it is offered, not
@@ -69,11 +70,11 @@ export interface RumorSendCount extends NodeRun {
 /** A process's state at the end of the run. */
 export interface GossipNodeState {
   readonly run: number;
-  /** Its stored rumors, in order. */
+  /** Oldest first. */
   readonly kept: readonly SaidRumor[];
   /** For each of its latest rumors, how many other nodes have sent a receipt; oldest first. */
   readonly reached: readonly number[];
-  /** How many rumors were still hot. */
+  /** How many rumors the process was still spreading. */
   readonly hot: number;
   /** The nodes that it considered up, including itself. */
   readonly up: readonly ProcessId[];
@@ -106,7 +107,7 @@ export interface GossipLimits {
 
 /** A long-lived firewall in a network without other faults. */
 export interface FirewallPeriod {
-  /** A noun phrase. */
+  /** A noun phrase, for violation messages. */
   readonly description: string;
   /** The node that the firewall separates from all others, if any. */
   readonly isolated: ProcessId | null;
@@ -144,7 +145,10 @@ export function rumorKey({ origin, run, seq }: SaidRumor): string {
   return `${origin}.${run}.${seq}`;
 }
 
-/** Descriptions of a gossip network's properties, in the order in which they are checked. */
+/**
+ * The properties of a gossip network, in the order in which they are checked. The keys are part of
+ * the JSON output.
+ */
 export const GOSSIP_PROPERTY_DESCRIPTIONS = {
   once: "Each process hears each rumor at most once",
   intact: "Rumors are heard exactly as they were said, and a process always hears its own",

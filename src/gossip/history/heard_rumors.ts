@@ -7,9 +7,9 @@ import { rumorKey, type SaidRumor } from "./gossip_history.ts";
 
 export class HeardRumors {
   readonly #maxRanges: number;
-  readonly #seen = new Set<string>();
+  readonly #seenKeys = new Set<string>();
   /** The sequence numbers seen from each process, ascending; empty if gaps are unlimited. */
-  readonly #numbers = new Map<number, number[]>();
+  readonly #seqsByRun = new Map<number, number[]>();
 
   /** @param maxRanges The maximum number of ranges per origin. */
   constructor(maxRanges: number) {
@@ -18,27 +18,30 @@ export class HeardRumors {
 
   /** How many rumors were seen or skipped. */
   get size(): number {
-    return this.#seen.size;
+    return this.#seenKeys.size;
   }
 
   /** Returns whether the rumor was seen or skipped. */
   has(key: string): boolean {
-    return this.#seen.has(key);
+    return this.#seenKeys.has(key);
   }
 
   add(rumor: SaidRumor): void {
-    this.#seen.add(rumorKey(rumor));
+    this.#seenKeys.add(rumorKey(rumor));
     if (this.#maxRanges === Infinity) return;
-    const numbers = this.#numbers.getOrInsertComputed(rumor.run, () => []);
-    const next = numbers.findIndex((number) => number > rumor.seq);
-    numbers.splice(next === -1 ? numbers.length : next, 0, rumor.seq);
-    const gaps = numbers.keys().filter((i) => i > 0 && numbers[i]! > numbers[i - 1]! + 1).toArray();
-    if (gaps.length < this.#maxRanges) return;
-    const oldest = gaps[0]!;
-    const before = numbers[oldest - 1]!;
-    const after = numbers[oldest]!;
-    const skipped = Array.from({ length: after - before - 1 }, (_, i) => before + 1 + i);
-    for (const seq of skipped) this.#seen.add(rumorKey({ ...rumor, seq }));
-    numbers.splice(oldest, 0, ...skipped);
+    const seqs = this.#seqsByRun.getOrInsertComputed(rumor.run, () => []);
+    const insertIndex = seqs.findIndex((seenSeq) => seenSeq > rumor.seq);
+    seqs.splice(insertIndex === -1 ? seqs.length : insertIndex, 0, rumor.seq);
+    const gapIndexes = seqs.keys().filter((i) => i > 0 && seqs[i]! > seqs[i - 1]! + 1).toArray();
+    if (gapIndexes.length < this.#maxRanges) return;
+    const oldestGapIndex = gapIndexes[0]!;
+    const seqBeforeGap = seqs[oldestGapIndex - 1]!;
+    const seqAfterGap = seqs[oldestGapIndex]!;
+    const skippedSeqs = Array.from(
+      { length: seqAfterGap - seqBeforeGap - 1 },
+      (_, i) => seqBeforeGap + 1 + i,
+    );
+    for (const seq of skippedSeqs) this.#seenKeys.add(rumorKey({ ...rumor, seq }));
+    seqs.splice(oldestGapIndex, 0, ...skippedSeqs);
   }
 }

@@ -16,7 +16,7 @@ export interface Propagation {
   readonly at: Millis;
   /** When the last node learned of it; Infinity if some node never did. */
   knownAt: Millis;
-  /** The processes that haven't learned of it yet, and their nodes. */
+  /** The processes that haven't learned of it yet: maps each one's `run` to its node. */
   readonly missing: Map<number, ProcessId>;
   /** Whether any other process has received it. */
   hasSpread: boolean;
@@ -42,33 +42,34 @@ export function measurePropagation({ events, settledAt }: GossipHistory): Propag
 }
 
 class PropagationTracker {
-  readonly #all = new Set<Propagation>();
-  readonly #up = new Map<number, Observer>();
-  /** By rumor. */
-  readonly #rumors = new Map<string, Propagation>();
+  readonly #propagations = new Set<Propagation>();
+  readonly #observers = new Map<number, Observer>();
+  readonly #byRumor = new Map<string, Propagation>();
   /** The latest membership change of each node. */
-  readonly #changes = new Map<ProcessId, Propagation>();
+  readonly #latestChanges = new Map<ProcessId, Propagation>();
 
   get propagations(): Propagation[] {
-    return [...this.#all];
+    return [...this.#propagations];
   }
 
   record(event: GossipHistory["events"][number], isSettled: boolean): void {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
-        this.#up.set(run, { node, run, sees: new Set() });
-        return isSettled ? this.#cameUp(node, run, at) : undefined;
+        this.#observers.set(run, { node, run, sees: new Set() });
+        return isSettled ? this.#onNodeUp(node, run, at) : undefined;
       case "ended":
-        this.#up.delete(run);
-        for (const propagation of this.#all) this.#forget(propagation, event, event.isGraceful);
-        return isSettled ? this.#wentDown(node, at) : undefined;
+        this.#observers.delete(run);
+        for (const propagation of this.#propagations) {
+          this.#stopWaitingFor(propagation, event, event.isGraceful);
+        }
+        return isSettled ? this.#onNodeDown(node, at) : undefined;
       case "said":
         return isSettled
-          ? this.#rumorCreated({ origin: node, run, seq: event.seq }, at)
+          ? this.#onRumorCreated({ origin: node, run, seq: event.seq }, at)
           : undefined;
       case "heard": {
-        const propagation = this.#rumors.get(rumorKey(event.rumor));
+        const propagation = this.#byRumor.get(rumorKey(event.rumor));
         if (propagation === undefined) return;
         propagation.hasSpread ||= event.by !== "self";
         return this.#markInformed(propagation, run, at);
@@ -78,45 +79,58 @@ class PropagationTracker {
     }
   }
 
-  #rumorCreated(rumor: SaidRumor, at: Millis): void {
-    const propagation = this.#add("rumor", rumor.origin, rumor, at, [...this.#up.values()]);
-    this.#rumors.set(rumorKey(rumor), propagation);
+  #onRumorCreated(rumor: SaidRumor, at: Millis): void {
+    const propagation = this.#add("rumor", rumor.origin, rumor, at, [...this.#observers.values()]);
+    this.#byRumor.set(rumorKey(rumor), propagation);
   }
 
-  #cameUp(node: ProcessId, run: number, at: Millis): void {
+  #onNodeUp(node: ProcessId, run: number, at: Millis): void {
     // The node was away too briefly to be reported as down.
-    const before = this.#changes.get(node);
-    if (before?.knownAt === Infinity) this.#all.delete(before);
-    const others = [...this.#up.values()].filter((observer) => observer.run !== run);
-    const unaware = others.filter(({ sees }) => !sees.has(node));
+    const previousChange = this.#latestChanges.get(node);
+    if (previousChange?.knownAt === Infinity) this.#propagations.delete(previousChange);
+    const otherObservers = [...this.#observers.values()].filter((observer) => observer.run !== run);
+    const uninformedObservers = otherObservers.filter(({ sees: upPeers }) => !upPeers.has(node));
     // The new process must also learn of the others.
-    const self = others.length > 0 ? [this.#up.get(run)!] : [];
-    this.#changes.set(node, this.#add("up", node, null, at, [...unaware, ...self]));
+    const newObserver = otherObservers.length > 0 ? [this.#observers.get(run)!] : [];
+    this.#latestChanges.set(
+      node,
+      this.#add("up", node, null, at, [...uninformedObservers, ...newObserver]),
+    );
   }
 
-  #wentDown(node: ProcessId, at: Millis): void {
-    const others = [...this.#up.values()];
-    this.#changes.set(
+  #onNodeDown(node: ProcessId, at: Millis): void {
+    const otherObservers = [...this.#observers.values()];
+    this.#latestChanges.set(
       node,
-      this.#add("down", node, null, at, others.filter(({ sees }) => sees.has(node))),
+      this.#add(
+        "down",
+        node,
+        null,
+        at,
+        otherObservers.filter(({ sees: upPeers }) => upPeers.has(node)),
+      ),
     );
   }
 
   #observePeer(run: number, other: ProcessId, isUp: boolean, at: Millis): void {
-    const observer = this.#up.get(run);
+    const observer = this.#observers.get(run);
     if (observer === undefined) return;
     if (isUp) observer.sees.add(other);
     else observer.sees.delete(other);
-    const change = this.#changes.get(other);
+    const change = this.#latestChanges.get(other);
     if (change !== undefined && (change.what === "up") === isUp) {
       this.#markInformed(change, run, at);
     }
-    const own = this.#changes.get(observer.node);
-    if (own?.what === "up" && this.#seesAll(observer)) this.#markInformed(own, run, at);
+    const ownChange = this.#latestChanges.get(observer.node);
+    if (ownChange?.what === "up" && this.#knowsAllPeers(observer)) {
+      this.#markInformed(ownChange, run, at);
+    }
   }
 
-  #seesAll({ node, sees }: Observer): boolean {
-    return this.#up.values().every((other) => other.node === node || sees.has(other.node));
+  #knowsAllPeers({ node, sees: upPeers }: Observer): boolean {
+    return this.#observers.values().every((other) =>
+      other.node === node || upPeers.has(other.node)
+    );
   }
 
   #add(
@@ -124,9 +138,9 @@ class PropagationTracker {
     node: ProcessId,
     rumor: SaidRumor | null,
     at: Millis,
-    unaware: readonly Observer[],
+    uninformedObservers: readonly Observer[],
   ): Propagation {
-    const missing = new Map(unaware.map((observer) => [observer.run, observer.node]));
+    const missing = new Map(uninformedObservers.map((observer) => [observer.run, observer.node]));
     const knownAt = missing.size === 0 ? at : Infinity;
     const propagation = {
       what,
@@ -138,7 +152,7 @@ class PropagationTracker {
       hasSpread: rumor === null,
       isLost: false,
     };
-    this.#all.add(propagation);
+    this.#propagations.add(propagation);
     return propagation;
   }
 
@@ -149,13 +163,13 @@ class PropagationTracker {
   }
 
   /** Stops waiting for a process that has exited. */
-  #forget(
+  #stopWaitingFor(
     propagation: Propagation,
     { run, at }: NodeRun & { at: Millis },
-    isGoodbye: boolean,
+    isGraceful: boolean,
   ): void {
     const isLost = !propagation.hasSpread && propagation.rumor?.run === run;
-    if (isLost && !isGoodbye) this.#all.delete(propagation);
+    if (isLost && !isGraceful) this.#propagations.delete(propagation);
     this.#markInformed(propagation, run, at);
     propagation.isLost ||= isLost && propagation.missing.size > 0;
   }

@@ -70,13 +70,13 @@ export const PAPER_TABLES: readonly PaperTable[] = [
   },
 ];
 
-const TRIALS_MIN = 1000;
+const MIN_TRIALS = 1000;
 /** Run enough trials to miss about this many nodes in total. */
-const MISSED_MIN = 30;
+const MIN_MISSED_NODES = 30;
 
 /** Returns the number of trials needed to check a row. */
 export function requiredTrials({ residue }: PaperRow): number {
-  return Math.max(TRIALS_MIN, Math.ceil(MISSED_MIN / (residue * PAPER_NODES)));
+  return Math.max(MIN_TRIALS, Math.ceil(MIN_MISSED_NODES / (residue * PAPER_NODES)));
 }
 
 /**

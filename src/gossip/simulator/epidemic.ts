@@ -54,31 +54,31 @@ const RUMOR = 0;
 const NEVER = 0x7fffffff;
 
 /** Flags for the outcome of a node's answers to pulls. */
-const ALL_KNEW = 1;
-const NEW_TO_SOME = 2;
+const PULL_REDUNDANT = 1;
+const PULL_USEFUL = 2;
 
 /** An epidemic that starts at node 0. */
 export class Epidemic {
   readonly #nodes: readonly RumorMongering<number>[];
-  readonly #partners: PartnerSampler;
-  readonly #pushes: boolean;
-  readonly #pulls: boolean;
+  readonly #sampler: PartnerSampler;
+  readonly #isPushing: boolean;
+  readonly #isPulling: boolean;
   readonly #receivedAt: Int32Array;
   /** The nodes that spread the rumor at the start of the cycle. */
-  #hot: number[] = [0];
+  #hotNodes: number[] = [0];
   /** The nodes that received the rumor in this cycle. */
-  #fresh: number[] = [];
+  #newlyReached: number[] = [];
   /**
    * Feedback for pushes, encoded as twice the sender's number, plus 1 if the partner already knew
    * the rumor.
    */
   #pushFeedback: number[] = [];
-  /** The nodes that answered pulls with the rumor. `#outcomes` has their flags. */
-  #pulledFrom: number[] = [];
-  readonly #outcomes: Uint8Array;
+  /** The nodes that answered pulls with the rumor. `#pullOutcomes` has their flags. */
+  #pulledNodes: number[] = [];
+  readonly #pullOutcomes: Uint8Array;
   #cycle = 0;
-  #reached = 1;
-  #sent = 0;
+  #reachedCount = 1;
+  #sendCount = 0;
 
   constructor(options: EpidemicOptions, random: Random) {
     const { nodes, fanout, mode, rules } = options;
@@ -86,11 +86,11 @@ export class Epidemic {
       { length: nodes },
       () => new RumorMongering<number>(options, random, rules),
     );
-    this.#partners = new PartnerSampler(nodes, fanout, random);
-    this.#pushes = mode !== "pull";
-    this.#pulls = mode !== "push";
+    this.#sampler = new PartnerSampler(nodes, fanout, random);
+    this.#isPushing = mode !== "pull";
+    this.#isPulling = mode !== "push";
     this.#receivedAt = new Int32Array(nodes).fill(NEVER);
-    this.#outcomes = new Uint8Array(nodes);
+    this.#pullOutcomes = new Uint8Array(nodes);
     this.#receivedAt[0] = 0;
     this.#nodes[0]!.learn(RUMOR);
   }
@@ -101,28 +101,28 @@ export class Epidemic {
 
   /** The number of nodes that have received the rumor. */
   get reached(): number {
-    return this.#reached;
+    return this.#reachedCount;
   }
 
   /** The number of nodes that are spreading the rumor. */
   get spreading(): number {
-    return this.#hot.length;
+    return this.#hotNodes.length;
   }
 
   get isOver(): boolean {
-    return this.#hot.length === 0;
+    return this.#hotNodes.length === 0;
   }
 
   /** Runs one cycle. */
   step(): void {
     this.#cycle++;
-    if (this.#pulls) {
+    if (this.#isPulling) {
       for (let node = 0; node < this.#nodes.length; node++) this.#contactPartners(node);
-    } else for (const node of this.#hot) this.#contactPartners(node);
+    } else for (const node of this.#hotNodes) this.#contactPartners(node);
     this.#deliverPushFeedback();
     this.#deliverPullFeedback();
-    this.#hot = this.#hot.filter((node) => !this.#nodes[node]!.isIdle);
-    this.#learn();
+    this.#hotNodes = this.#hotNodes.filter((node) => !this.#nodes[node]!.isIdle);
+    this.#activateNewlyReached();
   }
 
   /** Returns the result so far. */
@@ -135,22 +135,22 @@ export class Epidemic {
       sum += receivedAt;
       if (receivedAt > tLast) tLast = receivedAt;
     }
-    const reached = this.#reached;
+    const reached = this.#reachedCount;
     return {
       residue: (nodes - reached) / nodes,
-      traffic: this.#sent / nodes,
+      traffic: this.#sendCount / nodes,
       tLast,
       tAverage: sum / reached,
     };
   }
 
   #contactPartners(node: number): void {
-    this.#partners.draw(node);
-    const { drawn } = this.#partners;
-    for (let i = 0; i < drawn.length; i++) {
-      const partner = drawn[i]!;
-      if (this.#pushes && !this.#nodes[node]!.isIdle) this.#push(node, partner);
-      if (this.#pulls && !this.#nodes[partner]!.isIdle) this.#answerPull(partner, node);
+    this.#sampler.draw(node);
+    const { drawn: partners } = this.#sampler;
+    for (let i = 0; i < partners.length; i++) {
+      const partner = partners[i]!;
+      if (this.#isPushing && !this.#nodes[node]!.isIdle) this.#push(node, partner);
+      if (this.#isPulling && !this.#nodes[partner]!.isIdle) this.#answerPull(partner, node);
     }
   }
 
@@ -161,92 +161,92 @@ export class Epidemic {
 
   #answerPull(from: number, to: number): void {
     const wasKnown = this.#send(from, to);
-    if (this.#outcomes[from] === 0) this.#pulledFrom.push(from);
-    this.#outcomes[from]! |= wasKnown ? ALL_KNEW : NEW_TO_SOME;
+    if (this.#pullOutcomes[from] === 0) this.#pulledNodes.push(from);
+    this.#pullOutcomes[from]! |= wasKnown ? PULL_REDUNDANT : PULL_USEFUL;
   }
 
   /** Returns whether the partner knew the rumor when the cycle started. */
   #send(from: number, to: number): boolean {
-    this.#sent++;
+    this.#sendCount++;
     this.#nodes[from]!.sent(RUMOR);
     const receivedAt = this.#receivedAt[to]!;
     if (receivedAt === NEVER) {
       this.#receivedAt[to] = this.#cycle;
-      this.#fresh.push(to);
+      this.#newlyReached.push(to);
     }
     return receivedAt < this.#cycle;
   }
 
   #deliverPushFeedback(): void {
-    for (const answer of this.#pushFeedback) {
-      this.#nodes[answer >> 1]!.answered(RUMOR, answer % 2 === 1);
+    for (const feedback of this.#pushFeedback) {
+      this.#nodes[feedback >> 1]!.answered(RUMOR, feedback % 2 === 1);
     }
     this.#pushFeedback = [];
   }
 
   #deliverPullFeedback(): void {
-    for (const node of this.#pulledFrom) {
-      this.#nodes[node]!.answered(RUMOR, this.#outcomes[node] === ALL_KNEW);
-      this.#outcomes[node] = 0;
+    for (const node of this.#pulledNodes) {
+      this.#nodes[node]!.answered(RUMOR, this.#pullOutcomes[node] === PULL_REDUNDANT);
+      this.#pullOutcomes[node] = 0;
     }
-    this.#pulledFrom = [];
+    this.#pulledNodes = [];
   }
 
-  #learn(): void {
-    for (const node of this.#fresh) {
+  #activateNewlyReached(): void {
+    for (const node of this.#newlyReached) {
       this.#nodes[node]!.learn(RUMOR);
-      this.#hot.push(node);
+      this.#hotNodes.push(node);
     }
-    this.#reached += this.#fresh.length;
-    this.#fresh = [];
+    this.#reachedCount += this.#newlyReached.length;
+    this.#newlyReached = [];
   }
 }
 
-const TWO_32 = 2 ** 32;
+const TWO_POW_32 = 2 ** 32;
 
-/** Up to this bound, its product with a 32-bit number is an exact integer. */
-const NODES_MAX = 2 ** 20;
+/** Up to this node count, multiplying it by a 32-bit number gives an exact integer. */
+const MAX_NODES = 2 ** 20;
 
 /** Draws a node's partners uniformly, without repetition, and never the node itself. */
 export class PartnerSampler {
   readonly #nodes: number;
   readonly #random: Random;
   /** The latest draw in which each node was drawn. */
-  readonly #drawnIn: Uint32Array;
-  #draws = 0;
+  readonly #lastDrawnIn: Uint32Array;
+  #drawCount = 0;
   /** The result of the last draw, with one entry for each partner. */
   readonly drawn: Uint32Array;
 
   constructor(nodes: number, fanout: number, random: Random) {
-    assert(nodes <= NODES_MAX, "the number of nodes allows exact draws");
+    assert(nodes <= MAX_NODES, "the number of nodes allows exact draws");
     assert(fanout >= 1 && fanout < nodes, "the fanout is less than the number of nodes");
     this.#nodes = nodes;
     this.#random = random;
-    this.#drawnIn = new Uint32Array(fanout === 1 ? 0 : nodes);
+    this.#lastDrawnIn = new Uint32Array(fanout === 1 ? 0 : nodes);
     this.drawn = new Uint32Array(fanout);
   }
 
-  /** Draws the partners of a node into {@linkcode Partners.drawn}. */
+  /** Draws the partners of a node into {@linkcode PartnerSampler.partners}. */
   draw(self: number): void {
-    const others = this.#nodes - 1;
+    const otherCount = this.#nodes - 1;
     const fanout = this.drawn.length;
-    if (fanout === 1) this.drawn[0] = this.#below(others);
-    else this.#drawDistinct(others, fanout);
-    // The last node stands in for the drawing node.
-    for (let i = 0; i < fanout; i++) if (this.drawn[i] === self) this.drawn[i] = others;
+    if (fanout === 1) this.drawn[0] = this.#below(otherCount);
+    else this.#drawDistinct(otherCount, fanout);
+    // The draw excluded the last node, so use that node wherever `self` was drawn.
+    for (let i = 0; i < fanout; i++) if (this.drawn[i] === self) this.drawn[i] = otherCount;
   }
 
   /**
    * Floyd's algorithm (Bentley, Communications of the ACM 30(9), 1987), which needs one random
    * number per partner.
    */
-  #drawDistinct(others: number, fanout: number): void {
-    const draw = ++this.#draws;
+  #drawDistinct(otherCount: number, fanout: number): void {
+    const draw = ++this.#drawCount;
     for (let i = 0; i < fanout; i++) {
-      const last = others - fanout + i;
+      const last = otherCount - fanout + i;
       const candidate = this.#below(last + 1);
-      const partner = this.#drawnIn[candidate] === draw ? last : candidate;
-      this.#drawnIn[partner] = draw;
+      const partner = this.#lastDrawnIn[candidate] === draw ? last : candidate;
+      this.#lastDrawnIn[partner] = draw;
       this.drawn[i] = partner;
     }
   }
@@ -258,9 +258,9 @@ export class PartnerSampler {
   #below(bound: number): number {
     for (;;) {
       const product = this.#random.uint32() * bound;
-      const result = Math.floor(product / TWO_32);
-      const rest = product - result * TWO_32;
-      if (rest >= bound || rest >= TWO_32 % bound) return result;
+      const result = Math.floor(product / TWO_POW_32);
+      const lowBits = product - result * TWO_POW_32;
+      if (lowBits >= bound || lowBits >= TWO_POW_32 % bound) return result;
     }
   }
 }

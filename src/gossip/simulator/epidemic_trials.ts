@@ -1,6 +1,4 @@
-/**
- * Repeats an epidemic in independent trials, and collects its statistics and its course over time.
- */
+/** Repeats an epidemic in independent trials, and collects statistics and the spread over time. */
 
 import { Random } from "../../base/random.ts";
 import { sum } from "../../base/sum.ts";
@@ -14,14 +12,14 @@ export type EpidemicMeasure = keyof EpidemicResult;
 export class RunningMean {
   #count = 0;
   #mean = 0;
-  /** The sum of the squared distances from the mean. */
-  #squares = 0;
+  /** The sum of the squared deviations from the mean. */
+  #sumOfSquares = 0;
 
   add(value: number): void {
     this.#count++;
-    const distance = value - this.#mean;
-    this.#mean += distance / this.#count;
-    this.#squares += distance * (value - this.#mean);
+    const delta = value - this.#mean;
+    this.#mean += delta / this.#count;
+    this.#sumOfSquares += delta * (value - this.#mean);
   }
 
   /** The mean; 0 without values. */
@@ -32,7 +30,7 @@ export class RunningMean {
   /** The standard error of the mean; null for fewer than two values. */
   get standardError(): number | null {
     if (this.#count < 2) return null;
-    return Math.sqrt(this.#squares / (this.#count - 1) / this.#count);
+    return Math.sqrt(this.#sumOfSquares / (this.#count - 1) / this.#count);
   }
 }
 
@@ -64,18 +62,18 @@ export class EpidemicStatistics {
     return this.#mapMeans(({ standardError }) => standardError);
   }
 
-  #mapMeans<T>(take: (mean: RunningMean) => T): Record<EpidemicMeasure, T> {
+  #mapMeans<T>(select: (mean: RunningMean) => T): Record<EpidemicMeasure, T> {
     const { residue, traffic, tLast, tAverage } = this.#means;
     return {
-      residue: take(residue),
-      traffic: take(traffic),
-      tLast: take(tLast),
-      tAverage: take(tAverage),
+      residue: select(residue),
+      traffic: select(traffic),
+      tLast: select(tLast),
+      tAverage: select(tAverage),
     };
   }
 }
 
-/** The curve uses only the first trials, which are enough to show the typical course. */
+/** The curve uses only the first trials, which are enough to show the typical spread. */
 export const CURVE_TRIALS_MAX = 1000;
 
 /**
@@ -100,7 +98,7 @@ interface TrialCurve {
   readonly spreading: number[];
 }
 
-/** Records the course of trials, cycle by cycle. */
+/** Records the spread in each trial, cycle by cycle. */
 export class EpidemicCurve {
   readonly #trials: TrialCurve[] = [];
   #current: TrialCurve | null = null;
@@ -128,7 +126,7 @@ export class EpidemicCurve {
     return Array.from({ length: cycles }, (_, cycle) => {
       const heard = this.#trials.map((trial) => trial.heard[cycle] ?? trial.heard.at(-1) ?? 0);
       const spreading = this.#trials.map((trial) => trial.spreading[cycle] ?? 0);
-      heard.sort((one, other) => one - other);
+      heard.sort((a, b) => a - b);
       return {
         heard: { mean: mean(heard), low: quantile(heard, 0.05), high: quantile(heard, 0.95) },
         spreading: mean(spreading),
@@ -149,7 +147,7 @@ function quantile(sorted: readonly number[], share: number): number {
 export class EpidemicTrials {
   /** The statistics of the finished trials. */
   readonly statistics = new EpidemicStatistics();
-  /** The course of the trials, including the current one. */
+  /** The spread over time in all trials, including the current one. */
   readonly curve = new EpidemicCurve();
   readonly #options: EpidemicOptions;
   readonly #trials: number;

@@ -12,11 +12,11 @@ export interface Firewall {
   readonly blocking: Blocking;
   /** Whether the firewall separates the node from all others. */
   readonly isIsolating: boolean;
-  /** A noun phrase for witnesses. */
+  /** A noun phrase, for violation messages. */
   readonly description: string;
 }
 
-const VERBS: Readonly<Record<Blocking, string>> = {
+const BLOCKING_DESCRIPTIONS: Readonly<Record<Blocking, string>> = {
   drop: "drops everything",
   reject: "rejects everything",
   "reject-tcp": "rejects TCP",
@@ -28,18 +28,21 @@ const VERBS: Readonly<Record<Blocking, string>> = {
  */
 export function drawFirewall(nodes: readonly ProcessId[], random: Random): Firewall {
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;
-  const count = Math.max(1, oneOf([1, nodes.length - 2, nodes.length - 1]));
-  const chosen = chooseSome(nodes.length, 1 + count, random).map((i) => nodes[i]!);
-  const node = chosen[0]!;
-  const others = chosen.slice(1).sort((a, b) => a - b);
+  const blockedCount = Math.max(1, oneOf([1, nodes.length - 2, nodes.length - 1]));
+  const chosenNodes = chooseSome(nodes.length, 1 + blockedCount, random).map((i) => nodes[i]!);
+  const node = chosenNodes[0]!;
+  const blockedPeers = chosenNodes.slice(1).sort((a, b) => a - b);
   const blocking = oneOf<Blocking>(["drop", "reject", "reject", "reject-tcp"]);
-  const inward = others.map((from) => ({ from, to: node }));
-  const outward = others.map((to) => ({ from: node, to }));
-  const { links, where } = oneOf([
-    { links: inward, where: `from node ${others.join(", ")} to node ${node}` },
-    { links: outward, where: `from node ${node} to node ${others.join(", ")}` },
-    { links: [...inward, ...outward], where: `between node ${node} and node ${others.join(", ")}` },
+  const inboundLinks = blockedPeers.map((from) => ({ from, to: node }));
+  const outboundLinks = blockedPeers.map((to) => ({ from: node, to }));
+  const { links, direction } = oneOf([
+    { links: inboundLinks, direction: `from node ${blockedPeers.join(", ")} to node ${node}` },
+    { links: outboundLinks, direction: `from node ${node} to node ${blockedPeers.join(", ")}` },
+    {
+      links: [...inboundLinks, ...outboundLinks],
+      direction: `between node ${node} and node ${blockedPeers.join(", ")}`,
+    },
   ]);
-  const description = `a firewall that ${VERBS[blocking]} ${where}`;
-  return { node, links, blocking, isIsolating: count === nodes.length - 1, description };
+  const description = `a firewall that ${BLOCKING_DESCRIPTIONS[blocking]} ${direction}`;
+  return { node, links, blocking, isIsolating: blockedCount === nodes.length - 1, description };
 }

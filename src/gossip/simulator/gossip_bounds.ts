@@ -16,21 +16,22 @@ import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
  * The protocol's defaults: the longest time that a rumor is spread, the longest interval between
  * two exchanges of the member list, and the interval between retries of a dead node.
  */
-const LONGEST_HOT_MS: Millis = 60_000;
-const EXCHANGE_MS: Millis = 30_000;
+const DEFAULT_MAX_HOT_MS: Millis = 60_000;
+const DEFAULT_LIST_EXCHANGE_MS: Millis = 30_000;
 export const RETRY_MS: Millis = 3000;
 
 /** The longest interval between two join requests to a contact. */
-const JOIN_RETRY_MAX_MS: Millis = 5000;
+const MAX_JOIN_RETRY_MS: Millis = 5000;
 
-/** A bound may fail with a probability of e to the power of minus this. */
+/** A bound may fail with probability e^-FAILURE_EXPONENT. */
 const FAILURE_EXPONENT = 25;
 
 /**
- * This many retries reunite separated nodes, and this many exchanges spread the record of any node.
+ * How many retries reunite separated nodes, and how many member list exchanges spread any node's
+ * record.
  */
-const RETRIES = 8;
-const EXCHANGES = 12;
+const RETRIES_TO_REUNITE = 8;
+const EXCHANGES_TO_SPREAD = 12;
 
 /** An upper bound on the ratio between a clock's rate and true time. */
 const CLOCK_MARGIN = 1.02;
@@ -57,28 +58,34 @@ function maxDelayMs({ faults }: Run): Millis {
  */
 export function recoveryBoundMs(run: Run): Millis {
   const { nodes, probeIntervalMs, suspicionMs, retryMs = RETRY_MS, maxOthers } = run;
-  const probes = Math.min(2 * nodes, FAILURE_EXPONENT) + 5;
-  const retries = Math.max(RETRIES * 1.25 * Math.max(retryMs, RETRY_MS), joinBoundMs(run));
+  const probeCount = Math.min(2 * nodes, FAILURE_EXPONENT) + 5;
+  const retriesMs = Math.max(
+    RETRIES_TO_REUNITE * 1.25 * Math.max(retryMs, RETRY_MS),
+    joinBoundMs(run),
+  );
   // A node that didn't fit into a full table is learned again at the next exchange of the member
   // list.
-  const exchangeMs = maxOthers === undefined ? 0 : 1.25 * (run.exchangeMaxMs ?? EXCHANGE_MS);
-  const findingMs = retries + EXCHANGES * exchangeMs;
-  return CLOCK_MARGIN * (suspicionMs + probes * probeIntervalMs + findingMs) + 6 * maxDelayMs(run);
+  const exchangeMs = maxOthers === undefined
+    ? 0
+    : 1.25 * (run.exchangeMaxMs ?? DEFAULT_LIST_EXCHANGE_MS);
+  const rediscoveryMs = retriesMs + EXCHANGES_TO_SPREAD * exchangeMs;
+  return CLOCK_MARGIN * (suspicionMs + probeCount * probeIntervalMs + rediscoveryMs) +
+    6 * maxDelayMs(run);
 }
 
 /**
  * Returns the time from the last rumor until all nodes have all rumors.
  *
  * The bound relies on anti-entropy alone: each node starts an exchange within one and a half
- * intervals. A node that is missing a rumor that all others have gets it then, and a node that is
- * the only holder passes it on. In between, the number of holders grows by half in most intervals.
+ * intervals. In that exchange, a node gets any rumor that all others have, and passes on any rumor
+ * that only it has. Between these extremes, the number of holders grows by half in most intervals.
  * If rumor lists drop old entries, a rumor may survive at a single node, which must then contact
  * every other node itself.
  */
 export function spreadBoundMs(run: Run): Millis {
   const { nodes, antiEntropyMs } = run;
-  const spreading = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
-  const intervals = mayDropRumors(run) ? FAILURE_EXPONENT * nodes : spreading;
+  const spreadIntervals = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
+  const intervals = mayDropRumors(run) ? FAILURE_EXPONENT * nodes : spreadIntervals;
   const exchangesMs = CLOCK_MARGIN * 1.5 * intervals * (antiEntropyMs ?? 10_000);
   const brokenMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) * BROKEN_MAX_MS;
   return exchangesMs + brokenMs + 12 * maxDelayMs(run) + 1000;
@@ -128,10 +135,10 @@ export function exchangeLimits({ antiEntropyMs, maxSupplied, faults }: Run): Exc
  * founder knows no other node, and waits for the others' periodic join requests.
  */
 function joinBoundMs({ hasFounder, faults }: Run): Millis {
-  const unanswered = maxConsecutiveFailures(1 - (1 - faults.residualLossRate) ** 2);
-  if (hasFounder) return (1 + unanswered) * JOIN_RETRY_MAX_MS;
+  const unansweredJoins = maxConsecutiveFailures(1 - (1 - faults.residualLossRate) ** 2);
+  if (hasFounder) return (1 + unansweredJoins) * MAX_JOIN_RETRY_MS;
   let retryingMs = 0;
-  for (let i = 0; i < unanswered; i++) retryingMs += Math.min(200 * 2 ** i, JOIN_RETRY_MAX_MS);
+  for (let i = 0; i < unansweredJoins; i++) retryingMs += Math.min(200 * 2 ** i, MAX_JOIN_RETRY_MS);
   return retryingMs;
 }
 
@@ -152,9 +159,9 @@ export function mayDropRumors({ keepRumors, keepBytes, maxPieces = Infinity }: R
  * with a coin, each contact is the last with a probability of 1 in `k`.
  */
 export function quiescenceBoundMs(run: Run): Millis {
-  const { k, fanout, intervalMs, mixedRate, maxTold, hotMaxMs = LONGEST_HOT_MS } = run;
-  // Blind nodes send no feedback until they learn that others do. Above the limit per message,
-  // rumors wait for their turn.
+  const { k, fanout, intervalMs, mixedRate, maxTold, hotMaxMs = DEFAULT_MAX_HOT_MS } = run;
+  // In a mixed network, blind nodes send no feedback until they learn that others use it. With a
+  // limit per message, excess rumors are queued. Either way, the rounds are unbounded.
   const rounds = mixedRate > 0 || maxTold !== undefined
     ? Infinity
     : 40 + (FAILURE_EXPONENT * k) / fanout;
@@ -167,10 +174,10 @@ export function quiescenceBoundMs(run: Run): Millis {
  * is hot, in answer to each pull, and while the process leaves.
  */
 export function maxSendsPerNode(run: Run): number {
-  const { nodes, mode, mixedRate, fanout, intervalMs, faults, hotMaxMs = LONGEST_HOT_MS } = run;
+  const { nodes, mode, mixedRate, fanout, intervalMs, faults, hotMaxMs = DEFAULT_MAX_HOT_MS } = run;
   const { pauseMaxMs, clogMaxMs, lateMaxMs } = faults;
-  const longestMs = hotMaxMs + pauseMaxMs + clogMaxMs + lateMaxMs;
-  const rounds = 2 + (CLOCK_MARGIN * longestMs) / intervalMs;
+  const maxSpreadingMs = hotMaxMs + pauseMaxMs + clogMaxMs + lateMaxMs;
+  const rounds = 2 + (CLOCK_MARGIN * maxSpreadingMs) / intervalMs;
   const pulls = mode === "push" && mixedRate === 0 ? 0 : 2 * (nodes - 1); // Pull requests may be duplicated.
   return Math.ceil(fanout * (rounds * (1 + pulls) + REPEATS_ON_LEAVING));
 }
@@ -187,14 +194,14 @@ export function maxSendsPerNode(run: Run): number {
 export function maxSendsPerRumor(run: Run): number {
   const { nodes: n, mode, mixedRate, reaction, stop, k, fanout, intervalMs, faults } = run;
   if (mixedRate > 0) return n * maxSendsPerNode(run);
-  const unnecessary = stop === "counter" ? n * k : (2 * n + 30) * k;
-  const useful = reaction === "blind" ? 0 : stop === "counter" ? n * k : n;
-  const perRound = mode === "push" ? fanout : fanout * n;
-  const inFlight = n * perRound * (1 + Math.ceil((2 * maxDelayMs(run)) / intervalMs));
+  const unnecessarySends = stop === "counter" ? n * k : (2 * n + 30) * k;
+  const usefulSends = reaction === "blind" ? 0 : stop === "counter" ? n * k : n;
+  const sendsPerRound = mode === "push" ? fanout : fanout * n;
+  const inFlight = n * sendsPerRound * (1 + Math.ceil((2 * maxDelayMs(run)) / intervalMs));
   // While a large rumor is in flight, offers of it aren't answered.
   const offeredMs = maxConsecutiveFailures(faults.brokenConnectionRate) * REQUEST_TIMEOUT_MS;
-  const offered = Math.ceil(n * perRound * (offeredMs / intervalMs));
-  const counted = unnecessary + useful + offered;
+  const offerSends = Math.ceil(n * sendsPerRound * (offeredMs / intervalMs));
+  const totalSends = unnecessarySends + usefulSends + offerSends;
   return inFlight +
-    (faults.residualLossRate === 0 ? counted : Math.ceil(1.5 * counted) + FAILURE_EXPONENT);
+    (faults.residualLossRate === 0 ? totalSends : Math.ceil(1.5 * totalSends) + FAILURE_EXPONENT);
 }

@@ -14,11 +14,10 @@ import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/
 import type { GossipFactory } from "./gossip_simulation_options.ts";
 
 export interface GossipBug {
-  /** The value of `--bug`. */
+  /** The value of `--bug`. The names are part of the command line and can't change. */
   readonly name: string;
   /** One sentence without a full stop that describes the bug and its effect. */
   readonly explanation: string;
-  /** The property that the bug violates. */
   readonly caughtBy: string;
   /** Creates a node with the bug. */
   readonly makeNode: GossipFactory;
@@ -123,12 +122,12 @@ const BUGS: readonly GossipBug[] = [
       "lasts for longer",
     caughtBy: "members",
     makeNode: (...args) => {
-      const tried = new Set<string>();
-      const isNew = ({ state, name, incarnation }: MemberRecord) => {
+      const triedMembers = new Set<string>();
+      const shouldRetry = ({ state, name, incarnation }: MemberRecord) => {
         const key = `${name}\n${incarnation}`;
-        return state !== "dead" || (!tried.has(key) && tried.add(key) !== undefined);
+        return state !== "dead" || (!triedMembers.has(key) && triedMembers.add(key) !== undefined);
       };
-      return withFilteredJoins(isNew, ...args);
+      return withFilteredJoins(shouldRetry, ...args);
     },
   },
   {
@@ -183,7 +182,7 @@ const BUGS: readonly GossipBug[] = [
   },
   {
     // correct: after a misleading refusal, a port must accept a connection before its refusals
-    // count again. The bug settles for any message from the node.
+    // count again. With the bug, any message from the node is enough.
     name: "forgets-firewall",
     explanation:
       "nodes forget that a live node's port refuses connections, so a slow node behind a " +
@@ -251,9 +250,10 @@ function withRules(rules: Partial<GossipRules>): GossipFactory {
 }
 
 /** Returns a factory for the real protocol with modified outgoing messages. */
-function withModifiedSends(change: (message: GossipMessage) => GossipMessage): GossipFactory {
+function withModifiedSends(transform: (message: GossipMessage) => GossipMessage): GossipFactory {
   return (options, outbox, ...rest) => {
-    const send: GossipOutbox["send"] = (address, message) => outbox.send(address, change(message));
+    const send: GossipOutbox["send"] = (address, message) =>
+      outbox.send(address, transform(message));
     return new GossipNode(options, { ...outbox, send }, ...rest);
   };
 }
@@ -326,20 +326,20 @@ class NeverRefutes extends GossipNode {
   }
 
   override receive(message: GossipMessage, now: Millis): void {
-    const others = (records: readonly MemberRecord[]) =>
+    const withoutSelf = (records: readonly MemberRecord[]) =>
       records.filter(({ name }) => name !== this.#name);
-    const updates = others(message.updates);
-    const filtered = message.type === "welcome"
-      ? { ...message, updates, members: others(message.members) }
+    const updates = withoutSelf(message.updates);
+    const filteredMessage = message.type === "welcome"
+      ? { ...message, updates, members: withoutSelf(message.members) }
       : { ...message, updates };
-    super.receive(filtered, now);
+    super.receive(filteredMessage, now);
   }
 }
 
 /** Ignores refused connections. */
 class IgnoresRefusals extends GossipNode {
   override refused(): void {
-    // The node may restart soon.
+    // Deliberately ignored.
   }
 }
 
@@ -361,8 +361,8 @@ class TrustsRefusals extends GossipNode {
 class TrustsReports extends GossipNode {
   override receive(message: GossipMessage, now: Millis): void {
     for (const record of message.updates) {
-      const isOwn = record.name === this.members[0]!.name;
-      if (record.state === "dead" && !isOwn) super.receive(createDeathNotice(record), now);
+      const isSelf = record.name === this.members[0]!.name;
+      if (record.state === "dead" && !isSelf) super.receive(createDeathNotice(record), now);
     }
     super.receive(message, now);
   }

@@ -6,7 +6,7 @@ import { measurePropagation, type Propagation } from "../history/propagation.ts"
 import { mayDropRumors } from "./gossip_bounds.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
-/** The description of each cost. */
+/** The description of each cost. The keys are cost names in the JSON output. */
 export const GOSSIP_COSTS = {
   spread: "median time until a rumor reached all nodes, in rounds",
   repair: "mean time until anti-entropy delivered what mongering had missed, in its intervals",
@@ -41,25 +41,27 @@ export function gossipCosts(
   const { intervalMs, probeIntervalMs, faultPeriodMs, suspicionMs, nodes } = run;
   if (settledAt === Infinity) return { falseAlarms: falseAlarms / nodes };
   const propagations = measurePropagation(history);
-  const up = finalStates.filter((known) => known !== null).length;
-  const probes = (up * (endAt - settledAt)) / probeIntervalMs;
+  const upCount = finalStates.filter((state) => state !== null).length;
+  const probeCount = (upCount * (endAt - settledAt)) / probeIntervalMs;
   const { silentRate } = run.faults;
-  const isGoodbye = events.findLast((event) => event.event === "ended")?.isGraceful === true;
+  const isGracefulLeave = events.findLast((event) => event.event === "ended")?.isGraceful === true;
   const downMs = lastPropagationMs(propagations, "down");
   const recoveryMs = recoveredAt - faultPeriodMs - suspicionMs;
   return omitUnmeasured({
     spread: mayDropRumors(run) ? null : divide(medianSpreadMs(propagations), intervalMs),
     repair: meanRepairTime(run, history),
-    told: sendsPerNode(history, up),
-    messages: messages / probes,
-    bytes: bytes / probes,
+    told: sendsPerNode(history, upCount),
+    messages: messages / probeCount,
+    bytes: bytes / probeCount,
     recovery: recoveryMs / probeIntervalMs,
     // A graceful leave is announced, so it needs no detection.
-    down: silentRate === 0 && downMs !== 0 && !isGoodbye ? divide(downMs, probeIntervalMs) : null,
-    silentDown: silentRate === 1 && downMs !== 0 && !isGoodbye
+    down: silentRate === 0 && downMs !== 0 && !isGracefulLeave
       ? divide(downMs, probeIntervalMs)
       : null,
-    goodbye: isGoodbye ? divide(downMs, probeIntervalMs) : null,
+    silentDown: silentRate === 1 && downMs !== 0 && !isGracefulLeave
+      ? divide(downMs, probeIntervalMs)
+      : null,
+    goodbye: isGracefulLeave ? divide(downMs, probeIntervalMs) : null,
     up: divide(lastPropagationMs(propagations, "up"), probeIntervalMs),
     falseAlarms: falseAlarms / nodes,
   });
@@ -74,9 +76,9 @@ function medianSpreadMs(propagations: readonly Propagation[]): number | null {
 
 function lastPropagationMs(
   propagations: readonly Propagation[],
-  what: Propagation["what"],
+  kind: Propagation["what"],
 ): number | null {
-  const last = propagations.findLast((each) => each.what === what);
+  const last = propagations.findLast((propagation) => propagation.what === kind);
   return last === undefined ? null : last.knownAt - last.at;
 }
 
@@ -88,31 +90,34 @@ function meanRepairTime(
   { antiEntropyMs }: GossipSimulationOptions,
   { events, settledAt }: GossipHistory,
 ): number | null {
-  const saidAt = new Map<string, number>();
-  let sum = 0;
+  const createdAt = new Map<string, number>();
+  let totalDelayMs = 0;
   let count = 0;
   for (const event of events) {
     if (event.at < settledAt) continue;
-    if (event.event === "said") saidAt.set(`${event.run}.${event.seq}`, event.at);
+    if (event.event === "said") createdAt.set(`${event.run}.${event.seq}`, event.at);
     if (event.event !== "heard" || event.by !== "supply") continue;
-    const at = saidAt.get(`${event.rumor.run}.${event.rumor.seq}`);
+    const at = createdAt.get(`${event.rumor.run}.${event.rumor.seq}`);
     if (at === undefined) continue;
-    sum += event.at - at;
+    totalDelayMs += event.at - at;
     count++;
   }
-  return count === 0 || antiEntropyMs === null ? null : sum / count / antiEntropyMs;
+  return count === 0 || antiEntropyMs === null ? null : totalDelayMs / count / antiEntropyMs;
 }
 
-function sendsPerNode({ events, settledAt, sendCounts }: GossipHistory, up: number): number | null {
-  const said = new Set<string>();
+function sendsPerNode(
+  { events, settledAt, sendCounts }: GossipHistory,
+  upCount: number,
+): number | null {
+  const rumorKeys = new Set<string>();
   for (const event of events) {
-    if (event.event === "said" && event.at >= settledAt) said.add(`${event.run}.${event.seq}`);
+    if (event.event === "said" && event.at >= settledAt) rumorKeys.add(`${event.run}.${event.seq}`);
   }
-  let times = 0;
+  let totalSends = 0;
   for (const sends of sendCounts) {
-    if (said.has(`${sends.rumor.run}.${sends.rumor.seq}`)) times += sends.times;
+    if (rumorKeys.has(`${sends.rumor.run}.${sends.rumor.seq}`)) totalSends += sends.times;
   }
-  return said.size === 0 ? null : times / said.size / up;
+  return rumorKeys.size === 0 ? null : totalSends / rumorKeys.size / upCount;
 }
 
 function divide(value: number | null, unit: number): number | null {
@@ -120,6 +125,8 @@ function divide(value: number | null, unit: number): number | null {
 }
 
 function omitUnmeasured(costs: Readonly<Record<keyof typeof GOSSIP_COSTS, number | null>>): Costs {
-  const known = Object.entries(costs).filter(([, cost]) => cost !== null && cost < Infinity);
-  return Object.fromEntries(known) as Costs;
+  const measuredCosts = Object.entries(costs).filter(([, cost]) =>
+    cost !== null && cost < Infinity
+  );
+  return Object.fromEntries(measuredCosts) as Costs;
 }

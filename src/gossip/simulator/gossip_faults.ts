@@ -69,7 +69,7 @@ export const GOSSIP_FAULT_KNOBS = {
     0,
     "Number of nodes that are started a second time elsewhere; only one of the two can stay",
   ),
-  /** With a small peer table, they evict other nodes from it. */
+  /** Transient nodes evict other nodes from a small peer table. */
   transientNodes: fault(
     ["--transient-nodes", "--visitors"],
     count(0, 200),
@@ -96,7 +96,8 @@ export const GOSSIP_FAULT_KNOBS = {
     "--seed-moves",
     SHARE,
     0,
-    "The same for nodes that others join through; the machines file is then updated",
+    "Share of restarts at a new address, for nodes that others join through; the machines file " +
+      "is then updated",
   ),
   /** Applies until healing. Running processes keep sending to the old address for a few seconds. */
   ipChangeRate: fault(
@@ -133,7 +134,7 @@ export const GOSSIP_FAULT_KNOBS = {
     ...PROCESS_KNOBS.bufferBytes,
     help: "Receive buffer of a paused node; datagrams that don't fit are lost",
   },
-  /** They start at any time during the fault period. */
+  /** Late nodes start at a random time during the fault period. */
   lateNodes: setting(
     "--late-nodes",
     count(0, 200),
@@ -148,13 +149,16 @@ export type GossipFaults = FaultValues<typeof GOSSIP_FAULT_KNOBS>;
 
 export const NO_GOSSIP_FAULTS: GossipFaults = faultDefaults(GOSSIP_FAULT_KNOBS);
 
-/** Returns the counts of a run's faults and other events, all zero. */
+/**
+ * Returns the counts of a run's faults and other events, all zero. The field names are part of the
+ * JSON output.
+ */
 export function noGossipFaultCounts() {
   return {
     ...noFaultCounts(),
     /** Messages too large for a datagram, sent over a connection. */
     overTcp: 0,
-    /** Such messages that weren't delivered, because there was no route or no process. */
+    /** TCP messages that weren't delivered, because there was no route or no process. */
     overTcpLost: 0,
     /** Connections that a machine or a firewall refused. */
     refused: 0,
@@ -197,17 +201,19 @@ export type GossipFaultCounts = ReturnType<typeof noGossipFaultCounts>;
 export function countReach(
   { events, settledAt, finalStates }: GossipHistory,
 ): Pick<GossipFaultCounts, "toReach" | "unreached"> {
-  const others = finalStates.filter((known) => known !== null).length - 1;
-  const said = new Set<string>();
-  let reached = 0;
+  const otherNodeCount = finalStates.filter((state) => state !== null).length - 1;
+  const rumorKeys = new Set<string>();
+  let reachedCount = 0;
   for (const event of events) {
     if (event.at < settledAt) continue;
     if (event.event === "said") {
-      said.add(rumorKey({ origin: event.node, run: event.run, seq: event.seq }));
-    } else if (event.event === "heard" && event.by === "rumor" && said.has(rumorKey(event.rumor))) {
-      reached++;
+      rumorKeys.add(rumorKey({ origin: event.node, run: event.run, seq: event.seq }));
+    } else if (
+      event.event === "heard" && event.by === "rumor" && rumorKeys.has(rumorKey(event.rumor))
+    ) {
+      reachedCount++;
     }
   }
-  const toReach = said.size * Math.max(0, others);
-  return { toReach, unreached: Math.max(0, toReach - reached) };
+  const toReach = rumorKeys.size * Math.max(0, otherNodeCount);
+  return { toReach, unreached: Math.max(0, toReach - reachedCount) };
 }

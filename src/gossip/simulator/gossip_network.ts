@@ -19,8 +19,8 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { GossipFaultCounts } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
-/** The labels of random streams, distinct from the simulation's own. */
-const STREAM = {
+/** The labels of the network's PRNG streams, distinct from the simulation's. */
+const RANDOM_STREAMS = {
   datagrams: 1,
   connections: 5,
   residualLoss: 7,
@@ -36,10 +36,10 @@ const STREAM = {
 export type Blocking = "drop" | "reject" | "reject-tcp";
 
 /** Larger messages use connections. */
-const DATAGRAM_BYTES = 1200;
+const MAX_DATAGRAM_BYTES = 1200;
 
 /** A connection's throughput. */
-const BYTES_PER_MS = 10_000;
+const CONNECTION_BYTES_PER_MS = 10_000;
 
 /** Connecting takes two one-way trips; the message then takes a third. */
 const TRIPS_TO_CONNECT = 2;
@@ -60,13 +60,13 @@ export class GossipNetwork {
   readonly #breakRandom: Random;
   /** Draws which cuts reject. */
   readonly #rejectRandom: Random;
-  readonly #size: number;
+  readonly #machineCount: number;
   /** The number of firewalls that reject connections from p to q, at index `p * size + q`. */
   readonly #rejections: Uint8Array;
   /** Until when each sender's connections break. */
   readonly #brokenUntil = new Map<ProcessId, Millis>();
   readonly #arrivals: ArrivalOrder;
-  #inFlight = 0;
+  #inFlightCount = 0;
   #isHealed = false;
   /** While true, even the residual loss is off. */
   isLossless = false;
@@ -90,18 +90,18 @@ export class GossipNetwork {
       links: null,
       faults,
       counts,
-      random: randomStream(options, STREAM.datagrams),
-      attacker: { random: randomStream(options, STREAM.attacker), onDefect },
+      random: randomStream(options, RANDOM_STREAMS.datagrams),
+      attacker: { random: randomStream(options, RANDOM_STREAMS.attacker), onDefect },
     });
-    this.#size = size;
+    this.#machineCount = size;
     this.#rejections = new Uint8Array(size * size);
-    this.#rejectRandom = randomStream(options, STREAM.rejecting);
-    this.#residualLossRandom = randomStream(options, STREAM.residualLoss);
-    this.#breakRandom = randomStream(options, STREAM.breaking);
+    this.#rejectRandom = randomStream(options, RANDOM_STREAMS.rejecting);
+    this.#residualLossRandom = randomStream(options, RANDOM_STREAMS.residualLoss);
+    this.#breakRandom = randomStream(options, RANDOM_STREAMS.breaking);
     this.#connections = new SimulatedNetwork({
       size,
       links: null,
-      random: randomStream(options, STREAM.connections),
+      random: randomStream(options, RANDOM_STREAMS.connections),
       faults: { ...faults, lossRate: 0, duplicateRate: 0, reorderRate: 0, strangerRate: 0 },
       counts: noFaultCounts(),
     });
@@ -109,7 +109,7 @@ export class GossipNetwork {
 
   /** The number of messages in flight. */
   get inFlight(): number {
-    return this.#inFlight;
+    return this.#inFlightCount;
   }
 
   /** Called when a process has started on a machine. */
@@ -119,41 +119,41 @@ export class GossipNetwork {
 
   /** Returns whether a message of this size is sent by UDP. */
   isDatagram(bytes: number): boolean {
-    return bytes <= DATAGRAM_BYTES;
+    return bytes <= MAX_DATAGRAM_BYTES;
   }
 
   /** Returns whether a firewall refuses connections from one node to another. */
   isRejected(from: ProcessId, to: ProcessId): boolean {
-    return this.#rejections[from * this.#size + to]! > 0;
+    return this.#rejections[from * this.#machineCount + to]! > 0;
   }
 
   /**
    * Sends a message of this size.
    *
-   * @param arrive Called on each arrival; returns false if no process received the message.
+   * @param onArrival Called on each arrival; returns false if no process received the message.
    */
-  transmit(from: ProcessId, to: ProcessId, bytes: number, arrive: () => boolean): void {
-    if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, arrive);
+  transmit(from: ProcessId, to: ProcessId, bytes: number, onArrival: () => boolean): void {
+    if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, onArrival);
     this.#counts.overTcp++;
     if (this.isRejected(from, to) || this.#isBroken(from)) {
       this.#counts.overTcpLost++;
       return;
     }
     let isLost = true;
-    this.#connections.transmit(from, to, this.#now, (at) => {
+    this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
       isLost = false;
-      const delayMs = at / 1000 - this.#time.nowMs;
-      this.#after((1 + TRIPS_TO_CONNECT) * delayMs + bytes / BYTES_PER_MS, () => {
-        if (!arrive()) this.#counts.overTcpLost++;
+      const delayMs = arrivalUs / 1000 - this.#time.nowMs;
+      this.#deliverAfter((1 + TRIPS_TO_CONNECT) * delayMs + bytes / CONNECTION_BYTES_PER_MS, () => {
+        if (!onArrival()) this.#counts.overTcpLost++;
       });
     });
     if (isLost) this.#counts.overTcpLost++;
   }
 
   /** Delivers one packet of a connection attempt, if there is a route. */
-  connect(from: ProcessId, to: ProcessId, arrive: () => void): void {
-    this.#connections.transmit(from, to, this.#now, (at) => {
-      this.#after(at / 1000 - this.#time.nowMs, arrive);
+  connect(from: ProcessId, to: ProcessId, onArrival: () => void): void {
+    this.#connections.transmit(from, to, this.#nowUs, (arrivalUs) => {
+      this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, onArrival);
     });
   }
 
@@ -161,16 +161,16 @@ export class GossipNetwork {
   scheduleFaults(random: Random): void {
     const { nodes, faults, faultPeriodMs } = this.#options;
     // The simulation schedules crashes and pauses itself.
-    const network = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
-    for (const fault of scheduleFaults(network, nodes, faultPeriodMs, random)) {
+    const networkFaults = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
+    for (const fault of scheduleFaults(networkFaults, nodes, faultPeriodMs, random)) {
       this.#time.at(fault.at / 1000, () => this.#startFault(fault));
     }
     if (nodes < 2) return;
     for (let i = 0; i < faults.linkCuts; i++) {
       const links = drawBrokenPair(nodes, random);
-      const endMs = random.between(0, faults.partitionMaxMs);
+      const durationMs = random.between(0, faults.partitionMaxMs);
       this.#time.at(random.between(0, faultPeriodMs), () => {
-        this.#cutUntil(links, this.#time.nowMs + endMs);
+        this.#cutUntil(links, this.#time.nowMs + durationMs);
       });
     }
   }
@@ -195,10 +195,10 @@ export class GossipNetwork {
 
   #cutUntil(links: readonly Link[], endMs: Millis): void {
     if (this.#isHealed) return;
-    const restoredMs = Math.min(this.#options.faultPeriodMs, endMs);
+    const restoreAtMs = Math.min(this.#options.faultPeriodMs, endMs);
     this.#counts.partitions++;
-    this.#spans.addLinkFault("cut", links, restoredMs);
-    this.#time.at(restoredMs, this.block(links));
+    this.#spans.addLinkFault("cut", links, restoreAtMs);
+    this.#time.at(restoreAtMs, this.block(links));
   }
 
   /**
@@ -206,8 +206,8 @@ export class GossipNetwork {
    * unblocks them.
    */
   block(links: readonly Link[], blocking: Blocking = this.#drawBlocking()): () => void {
-    this.#change(links, blocking, "cut");
-    return () => this.#change(links, blocking, "join");
+    this.#updateLinks(links, blocking, "cut");
+    return () => this.#updateLinks(links, blocking, "join");
   }
 
   #drawBlocking(): Blocking {
@@ -215,14 +215,14 @@ export class GossipNetwork {
     return rejectRate > 0 && this.#rejectRandom.chance(rejectRate) ? "reject" : "drop";
   }
 
-  #change(links: readonly Link[], blocking: Blocking, change: "cut" | "join"): void {
+  #updateLinks(links: readonly Link[], blocking: Blocking, operation: "cut" | "join"): void {
     for (const { from, to } of links) {
-      if (blocking !== "reject-tcp") this.#datagrams[change](from, to);
+      if (blocking !== "reject-tcp") this.#datagrams[operation](from, to);
       if (blocking === "drop") {
         // Connections need both directions.
-        this.#connections[change](from, to);
-        this.#connections[change](to, from);
-      } else this.#rejections[from * this.#size + to]! += change === "cut" ? 1 : -1;
+        this.#connections[operation](from, to);
+        this.#connections[operation](to, from);
+      } else this.#rejections[from * this.#machineCount + to]! += operation === "cut" ? 1 : -1;
     }
   }
 
@@ -238,7 +238,7 @@ export class GossipNetwork {
     return true;
   }
 
-  #transmitDatagram(from: ProcessId, to: ProcessId, arrive: () => boolean): void {
+  #transmitDatagram(from: ProcessId, to: ProcessId, onArrival: () => boolean): void {
     if (
       this.#isHealed && !this.isLossless &&
       this.#residualLossRandom.chance(this.#options.faults.residualLossRate)
@@ -246,24 +246,24 @@ export class GossipNetwork {
       this.#counts.lost++;
       return;
     }
-    const number = this.#arrivals.sent();
-    this.#datagrams.transmit(from, to, this.#now, (at) => {
-      this.#after(at / 1000 - this.#time.nowMs, () => {
-        if (this.#arrivals.isOvertaken(number, from, to)) this.#counts.reordered++;
-        arrive();
+    const sendIndex = this.#arrivals.sent();
+    this.#datagrams.transmit(from, to, this.#nowUs, (arrivalUs) => {
+      this.#deliverAfter(arrivalUs / 1000 - this.#time.nowMs, () => {
+        if (this.#arrivals.isOvertaken(sendIndex, from, to)) this.#counts.reordered++;
+        onArrival();
       });
     });
   }
 
-  #after(delayMs: Millis, action: () => void): void {
-    this.#inFlight++;
+  #deliverAfter(delayMs: Millis, action: () => void): void {
+    this.#inFlightCount++;
     this.#time.after(delayMs, () => {
-      this.#inFlight--;
+      this.#inFlightCount--;
       action();
     });
   }
 
-  get #now(): number {
+  get #nowUs(): number {
     return Math.round(this.#time.nowMs * 1000);
   }
 }

@@ -1,4 +1,4 @@
-/** The view of a gossip simulation that its machines share. */
+/** The interface through which simulated machines access their gossip simulation. */
 
 import type { ProcessId } from "../../base/process.ts";
 import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";

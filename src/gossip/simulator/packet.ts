@@ -8,10 +8,10 @@ import type { GossipMessage, Rumor } from "../protocol/messages.ts";
 import { decodeGossip, encodeGossip } from "../wire/gossip_messages.ts";
 
 /** Encode every Nth message. N is prime so that every message type gets encoded. */
-const ENCODED_EVERY = 13;
+const ENCODE_INTERVAL = 13;
 
 /** The approximate sizes of a message header, a member record, and one or two numbers. */
-const HEAD_BYTES = 40;
+const HEADER_BYTES = 40;
 const RECORD_BYTES = 24;
 const ENTRY_BYTES = 8;
 
@@ -21,9 +21,9 @@ export interface Packet {
   readonly bytes: number;
 }
 
-/** Wraps a message, and encodes it if its sequence number is a multiple of `ENCODED_EVERY`. */
-export function pack(message: GossipMessage, number: number): Packet {
-  if (number % ENCODED_EVERY !== 0) return { content: message, bytes: estimateSize(message) };
+/** Wraps a message, and encodes it if `seq` is a multiple of `ENCODE_INTERVAL`. */
+export function pack(message: GossipMessage, seq: number): Packet {
+  if (seq % ENCODE_INTERVAL !== 0) return { content: message, bytes: estimateSize(message) };
   const content = encodeGossip(message);
   return { content, bytes: content.length };
 }
@@ -34,7 +34,7 @@ export function unpack({ content }: Packet): GossipMessage | null {
 }
 
 function estimateSize(message: GossipMessage): number {
-  return HEAD_BYTES + RECORD_BYTES * message.updates.length + estimateBodySize(message);
+  return HEADER_BYTES + RECORD_BYTES * message.updates.length + estimateBodySize(message);
 }
 
 function estimateBodySize(message: GossipMessage): number {

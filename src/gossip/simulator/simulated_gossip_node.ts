@@ -9,6 +9,12 @@ import {
   type MachineProcess,
   SimulatedMachine,
 } from "../../simulation/simulator/simulated_machine.ts";
+import type {
+  ExchangeAction,
+  ExchangeLog,
+  ExchangeMessage,
+  ExchangeStep,
+} from "../history/exchange_steps.ts";
 import type { NodeRun, RumorHeard, SaidRumor } from "../history/gossip_history.ts";
 import { HeardRumors } from "../history/heard_rumors.ts";
 import { GossipNode, type GossipStatus } from "../protocol/gossip_node.ts";
@@ -19,7 +25,6 @@ import {
 } from "../protocol/gossip_options.ts";
 import type { GossipMessage, Rumor, RumorId } from "../protocol/messages.ts";
 import { RumorPacker } from "../protocol/rumor_packer.ts";
-import { ExchangeRecorder } from "./exchange_recorder.ts";
 import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { GossipWorld } from "./gossip_world.ts";
 import { type Packet, unpack } from "./packet.ts";
@@ -32,18 +37,18 @@ const PORT = 7000;
 const SETTINGS_STREAM = 1;
 
 /** A running process notices within this time that the machines file has changed. */
-const READ_AGAIN_MS: Millis = 2000;
+const FILE_RELOAD_MS: Millis = 2000;
 
 /** A running process resolves a silent host name again within this time. */
-const RESOLVE_AGAIN_MS: Millis = 4000;
+const DNS_REFRESH_MS: Millis = 4000;
 
 function nodeName(node: ProcessId): string {
   return `n${node}`;
 }
 
-/** Returns a node's address after `moves` moves. */
-function nodeAddress(node: ProcessId, moves: number): string {
-  return `${nodeName(node)}:${PORT + moves}`;
+/** Returns a node's address after it has moved `moveCount` times. */
+function nodeAddress(node: ProcessId, moveCount: number): string {
+  return `${nodeName(node)}:${PORT + moveCount}`;
 }
 
 /** Returns the node with this name or address. */
@@ -80,15 +85,15 @@ interface Process extends MachineProcess<GossipNode> {
 
 export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorld, Process> {
   readonly #start: NodeStart;
-  #moves = 0;
+  #moveCount = 0;
   /**
    * When the host name last got a new IP address, and by when all running processes have resolved
    * it.
    */
   #ipChange = { at: -Infinity, knownAt: -Infinity };
   #incarnation = 0;
-  #isOn = true;
-  /** The way in which rumors arrive in the current turn. */
+  #isMachineUp = true;
+  /** How rumors arrive in the current turn. */
   #arrivalKind: RumorHeard["by"] | "nothing" = "nothing";
 
   constructor(world: GossipWorld, random: Random, self: ProcessId, start: NodeStart) {
@@ -98,7 +103,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
 
   /** The address of the current or latest process. */
   get address(): string {
-    return nodeAddress(this.self, this.#moves);
+    return nodeAddress(this.self, this.#moveCount);
   }
 
   /** The process's identity; null if no process is running. */
@@ -124,44 +129,44 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   get up(): ProcessId[] {
     const members = this.process?.node.members ?? [];
     return members.filter(({ state }) => state === "alive" || state === "suspect")
-      .map(({ name }) => parseNodeId(name)).sort((one, other) => one - other);
+      .map(({ name }) => parseNodeId(name)).sort((a, b) => a - b);
   }
 
   /** Starts a process, unless one is running. */
   start(): void {
     if (this.process !== null) return;
-    this.#isOn = true;
+    this.#isMachineUp = true;
     const { self } = this;
     const { options } = this.world;
     const run = this.world.newRun();
     const { now } = this.clock;
     const { setBackRate } = options.faults;
     const { conflictsWith } = this.#start;
-    const isFirst = this.#incarnation === 0;
+    const isFirstStart = this.#incarnation === 0;
     if (conflictsWith !== null) this.#incarnation = conflictsWith.#incarnation + 1;
-    else if (!isFirst && this.random.chance(setBackRate)) {
+    else if (!isFirstStart && this.random.chance(setBackRate)) {
       this.#incarnation = Math.floor(this.random.float() * this.#incarnation);
     } else this.#incarnation = Math.max(Math.floor(now), this.#incarnation + 1);
-    if (!isFirst) this.#move();
+    if (!isFirstStart) this.#maybeMove();
     const { address } = this;
     const identity = { name: nodeName(conflictsWith?.self ?? self), address };
-    const mixed = drawMixed(options, this.random.fork(run, SETTINGS_STREAM));
+    const mixedSettings = drawMixedSettings(options, this.random.fork(run, SETTINGS_STREAM));
     const makeNode: GossipFactory = options.makeNode ?? ((...gossip) => new GossipNode(...gossip));
     const exchanges = new ExchangeRecorder(self, this.world.time, this.clock);
     this.world.exchanges.push(exchanges);
     const node = makeNode(
-      { ...options, ...mixed, ...identity, run, incarnation: this.#incarnation },
-      this.#outbox(run, exchanges),
+      { ...options, ...mixedSettings, ...identity, run, incarnation: this.#incarnation },
+      this.#createOutbox(run, exchanges),
       this.random.fork(run),
       now,
     );
     const awaitsAcks = options.wantsReceipts ||
       (options.mixedRate === 0 && options.reaction === "feedback");
-    const heard = new HeardRumors(options.maxPieces ?? Infinity);
+    const seenRumors = new HeardRumors(options.maxPieces ?? Infinity);
     this.registerProcess({
       node,
       run,
-      heard,
+      heard: seenRumors,
       exchanges,
       startedAt: this.world.time.nowMs,
       said: 0,
@@ -177,23 +182,23 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
    * Starts a process at a new address, which joins through `contact`. No machines file is updated.
    */
   startElsewhere(contact: ProcessId): void {
-    this.#moves++;
+    this.#moveCount++;
     this.world.counts.moved++;
     this.start();
     this.#join(contact);
   }
 
   /** Draws whether a new process has a new address, or a new IP address under the old host name. */
-  #move(): void {
+  #maybeMove(): void {
     const { world, random } = this;
     const { faults, faultPeriodMs } = world.options;
     const occurs = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
     if (this.#start.mayMove ? random.chance(faults.moveRate) : occurs(faults.seedMoveRate)) {
-      this.#moves++;
+      this.#moveCount++;
       if (!this.#start.mayMove) world.seedMoved(this.self);
     } else if (occurs(faults.ipChangeRate)) {
       const at = world.time.nowMs;
-      const knownAt = Math.min(faultPeriodMs, at + random.between(0, RESOLVE_AGAIN_MS));
+      const knownAt = Math.min(faultPeriodMs, at + random.between(0, DNS_REFRESH_MS));
       this.#ipChange = { at, knownAt };
     } else return;
     world.counts.moved++;
@@ -209,7 +214,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   fileChanged(seed: ProcessId): void {
     const { process, world } = this;
     if (process === null || this.#start.contact !== seed) return;
-    world.time.after(this.random.between(0, READ_AGAIN_MS), () => {
+    world.time.after(this.random.between(0, FILE_RELOAD_MS), () => {
       if (this.process === process) this.#join();
     });
   }
@@ -232,13 +237,13 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
    * Whether the machine is up, in which case it refuses connections while no process is running.
    */
   get isOn(): boolean {
-    return this.#isOn;
+    return this.#isMachineUp;
   }
 
   /** Kills the process, and sometimes its machine. */
   crash(): void {
     if (this.process === null) return;
-    this.#isOn = !this.random.chance(this.world.options.faults.silentRate);
+    this.#isMachineUp = !this.random.chance(this.world.options.faults.silentRate);
     this.removeProcess("crash");
   }
 
@@ -302,8 +307,8 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
 
   // --- output
 
-  #outbox(run: number, exchanges: ExchangeRecorder): GossipOutbox {
-    const step = (action: () => void) => {
+  #createOutbox(run: number, exchanges: ExchangeRecorder): GossipOutbox {
+    const emit = (action: () => void) => {
       if (this.process !== null && this.process.run !== run) return;
       // A node may produce output during its construction, but not between turns.
       if (!this.isInTurn && this.process !== null) {
@@ -313,16 +318,16 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     };
     const nodeRun = { node: this.self, run };
     return {
-      send: (address, message) => step(() => this.#send(nodeRun, address, message)),
-      check: (address) => step(() => this.world.check(this.self, address)),
-      heard: (rumor) => step(() => this.#onRumor(nodeRun, rumor)),
+      send: (address, message) => emit(() => this.#send(nodeRun, address, message)),
+      check: (address) => emit(() => this.world.check(this.self, address)),
+      heard: (rumor) => emit(() => this.#onRumor(nodeRun, rumor)),
       peer: (name, isUp, address) =>
-        step(() => {
+        emit(() => {
           exchanges.add({ step: "peer", address, isUp });
           this.world.observe({ event: "peer", ...nodeRun, other: parseNodeId(name), isUp });
         }),
-      displaced: (address) => step(() => this.#onDisplaced(address)),
-      left: () => step(() => this.removeProcess("leave")),
+      displaced: (address) => emit(() => this.#onDisplaced(address)),
+      left: () => emit(() => this.removeProcess("leave")),
     };
   }
 
@@ -353,10 +358,10 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       this.world.defect(`node ${this.self} reported a rumor that it hadn't received`);
       return;
     }
-    const said = toHistoryRumor(rumor);
-    this.process!.heard.add(said);
+    const rumorId = toHistoryRumor(rumor);
+    this.process!.heard.add(rumorId);
     this.process!.exchanges.heard(rumor);
-    this.world.observe({ event: "heard", ...nodeRun, rumor: said, text: rumor.text, by });
+    this.world.observe({ event: "heard", ...nodeRun, rumor: rumorId, text: rumor.text, by });
   }
 
   protected override catchUp(): void {
@@ -385,7 +390,7 @@ function arrivalKind({ type }: GossipMessage): RumorHeard["by"] | "nothing" {
 }
 
 /** Draws the settings in which a process differs from the others. */
-function drawMixed(
+function drawMixedSettings(
   { mixedRate }: GossipSimulationOptions,
   random: Random,
 ): Partial<MongeringOptions> {
@@ -394,4 +399,67 @@ function drawMixed(
     mode: GOSSIP_MODES[random.below(GOSSIP_MODES.length)]!,
     reaction: random.chance(0.5) ? "feedback" : "blind",
   };
+}
+
+/** Records the anti-entropy of one process, for the exchange and schedule checkers. */
+class ExchangeRecorder implements ExchangeLog {
+  readonly node: ProcessId;
+  readonly steps: ExchangeStep[] = [];
+  readonly #time: { readonly nowMs: Millis };
+  readonly #clock: { readonly now: Millis };
+  /** The messages sent while a digest or a supply is being handled; null at other times. */
+  #replies: ExchangeMessage[] | null = null;
+  #deliveryCount = 0;
+  #wasHot = false;
+
+  constructor(node: ProcessId, time: { readonly nowMs: Millis }, clock: { readonly now: Millis }) {
+    this.node = node;
+    this.#time = time;
+    this.#clock = clock;
+  }
+
+  add(action: ExchangeAction): void {
+    this.steps.push(Object.assign(action, { at: this.#time.nowMs, localAt: this.#clock.now }));
+  }
+
+  /** Records that the process has received a rumor. */
+  heard(rumor: Rumor): void {
+    this.#deliveryCount++;
+    this.add({ step: "heard", rumor });
+  }
+
+  /** Records an outgoing message, if it belongs to anti-entropy. */
+  sent(to: string, message: GossipMessage): void {
+    if (message.type !== "digest" && message.type !== "supply") return;
+    if (this.#replies === null) this.add({ step: "opened", sent: { to, message } });
+    else this.#replies.push({ to, message });
+  }
+
+  /** Passes a message to the process, and records it if it belongs to anti-entropy. */
+  deliver(message: GossipMessage, gossip: GossipNode, now: Millis): void {
+    if (message.type !== "digest" && message.type !== "supply") return gossip.receive(message, now);
+    const from = message.from.address;
+    const deliveriesBefore = this.#deliveryCount;
+    const sent: ExchangeMessage[] = this.#replies = [];
+    gossip.receive(message, now);
+    this.#replies = null;
+    if (message.type === "digest") {
+      this.add({ step: "digest", from, message, kept: gossip.rumors, sent });
+    } else {this.add({
+        step: "supply",
+        from,
+        message,
+        isAnyNew: this.#deliveryCount > deliveriesBefore,
+        sent,
+      });}
+  }
+
+  /**
+   * Records whether the process stopped spreading rumors in this turn (one call into the protocol).
+   */
+  turnEnded(gossip: GossipNode): void {
+    const isHot = gossip.hotCount > 0;
+    if (this.#wasHot && !isHot) this.add({ step: "cooled" });
+    this.#wasHot = isHot;
+  }
 }

@@ -6,9 +6,9 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /** Characters of one, two, three and four bytes in UTF-8. */
-const FILLERS = ["o", "é", "–", "🙂"] as const;
+const FILLER_CHARACTERS = ["o", "é", "–", "🙂"] as const;
 
-interface Node {
+interface RumorSource {
   readonly self: number;
   say(text: string): void;
 }
@@ -17,10 +17,15 @@ export class SimulatedGossipUser {
   readonly #options: GossipSimulationOptions;
   readonly #time: VirtualTime;
   readonly #random: Random;
-  readonly #node: Node;
+  readonly #node: RumorSource;
   #rumorCount = 0;
 
-  constructor(options: GossipSimulationOptions, time: VirtualTime, random: Random, node: Node) {
+  constructor(
+    options: GossipSimulationOptions,
+    time: VirtualTime,
+    random: Random,
+    node: RumorSource,
+  ) {
     this.#options = options;
     this.#time = time;
     this.#random = random;
@@ -46,8 +51,8 @@ export class SimulatedGossipUser {
   /** Starts one rumor, or a burst of them. */
   send(): void {
     const { burstRate, burstMax } = this.#options;
-    const times = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
-    for (let i = 0; i < times; i++) this.#node.say(this.#createText());
+    const rumorCount = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
+    for (let i = 0; i < rumorCount; i++) this.#node.say(this.#createText());
   }
 
   /** Returns a unique text. */
@@ -55,8 +60,8 @@ export class SimulatedGossipUser {
     const { largeMaxChars } = this.#options;
     const prefix = `node ${this.#node.self} says ${++this.#rumorCount}`;
     if (!this.#random.chance(largeRate)) return prefix;
-    const filler = FILLERS[this.#random.below(FILLERS.length)]!;
-    const chars = Math.floor(this.#random.between(largeMaxChars / 4, largeMaxChars));
-    return `${prefix}: ${filler.repeat(chars)}`;
+    const filler = FILLER_CHARACTERS[this.#random.below(FILLER_CHARACTERS.length)]!;
+    const fillerLength = Math.floor(this.#random.between(largeMaxChars / 4, largeMaxChars));
+    return `${prefix}: ${filler.repeat(fillerLength)}`;
   }
 }

@@ -8,7 +8,7 @@ import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spe
 
 /** The sending side of one socket. */
 export class EmulatedSender {
-  readonly #book: AddressBook;
+  readonly #addressBook: AddressBook;
   readonly #socket: Pick<DatagramSocket, "send">;
   readonly #isPerfect: boolean;
   readonly #emulator: LinkEmulator;
@@ -24,7 +24,7 @@ export class EmulatedSender {
     const spec = combineLinks(PERFECT_LINK, link);
     this.#socket = socket;
     this.#isPerfect = isPerfect(spec);
-    this.#book = new AddressBook(socket);
+    this.#addressBook = new AddressBook(socket);
     this.#emulator = new LinkEmulator({
       seed,
       process: 0,
@@ -40,7 +40,7 @@ export class EmulatedSender {
    * @param isBroadcast See {@linkcode DatagramSocket.send}.
    */
   send(to: Address, datagram: Uint8Array, isBroadcast = false): boolean {
-    const destination = this.#book.find(to);
+    const destination = this.#addressBook.find(to);
     if (destination.addresses.length === 0) return false;
     if (this.#isPerfect) {
       this.#transmit(destination, datagram, isBroadcast);

@@ -11,8 +11,8 @@ import type { Millis } from "../../base/process.ts";
 export interface LinkClock {
   /** Monotonic time in milliseconds. */
   now(): Millis;
-  /** Calls back once, about `afterMs` from now: host timers are off by up to a millisecond. */
-  startTimer(callback: () => void, afterMs: Millis): LinkTimer;
+  /** Calls back once, about `delayMs` from now: host timers are off by up to a millisecond. */
+  startTimer(callback: () => void, delayMs: Millis): LinkTimer;
   /** Calls back once in the next turn of the event loop, which is far sooner than any timer. */
   nextTurn(callback: () => void): void;
 }
@@ -26,17 +26,17 @@ export interface LinkTimer {
  * for n (1 at least) fires n + 0.1 to n + 1.1 ms later, depending on where between two ticks it was
  * started. Measured on Deno 2.9.6.
  */
-const TIMER_LATE_MS = 0.6;
+const MEAN_TIMER_LATENESS_MS = 0.6;
 
 /** The longest delay of a JavaScript timer. With a longer one, it fires immediately. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** This machine's clock. A running timer keeps the program alive. */
 export const SYSTEM_CLOCK: LinkClock = {
   now: () => performance.now(),
-  startTimer(callback, afterMs) {
-    const wholeMs = Math.round(afterMs - TIMER_LATE_MS);
-    const timer = setTimeout(callback, Math.min(Math.max(wholeMs, 0), LONGEST_TIMER_MS));
+  startTimer(callback, delayMs) {
+    const wholeMs = Math.round(delayMs - MEAN_TIMER_LATENESS_MS);
+    const timer = setTimeout(callback, Math.min(Math.max(wholeMs, 0), MAX_TIMER_MS));
     return { stop: () => clearTimeout(timer) };
   },
   nextTurn: (callback) => void setImmediate(callback),

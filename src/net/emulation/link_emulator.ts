@@ -36,7 +36,7 @@ import { LinkModel } from "./link_model.ts";
 import { isPerfect, type LinkSpec } from "./link_spec.ts";
 
 /**
- * A timer is accurate enough for delays of at least this.
+ * Shorter delays than this are polled, because a timer isn't accurate enough.
  *
  * Trade-off: polling keeps a core busy while anything is in flight. A process that sends every
  * millisecond takes a tenth of a core with delays of 0.1 ms, and a whole core with 1 ms. At that
@@ -102,7 +102,7 @@ export interface LinkEmulatorOptions {
   readonly clock?: LinkClock;
 }
 
-interface InFlight {
+interface InFlightDatagram {
   readonly to: ProcessId;
   readonly datagram: Uint8Array;
   readonly isPolled: boolean;
@@ -116,12 +116,12 @@ export class LinkEmulator {
   readonly #clock: LinkClock;
   /** Null if the link is perfect. */
   readonly #models = new Map<ProcessId, LinkModel | null>();
-  readonly #queue = new DueQueue<InFlight>();
+  readonly #queue = new DueQueue<InFlightDatagram>();
   #inFlightBytes = 0; // Invariant: the total cost of #queue, at most the limit.
-  #polled = 0; // Invariant: the number of polled entries in #queue.
-  #isTurnAwaited = false;
+  #polledCount = 0; // Invariant: the number of polled entries in #queue.
+  #isTurnScheduled = false;
   #timer: LinkTimer | undefined;
-  #timerDue: Millis = Infinity; // Invariant: Infinity exactly if #timer is unset.
+  #timerDueAt: Millis = Infinity; // Invariant: Infinity exactly if #timer is unset.
   #isClosed = false;
   /** Resolved when nothing is in flight. */
   #drained = Promise.withResolvers<void>();
@@ -179,7 +179,7 @@ export class LinkEmulator {
     this.#isClosed = true;
     this.#queue.clear();
     this.#inFlightBytes = 0;
-    this.#polled = 0;
+    this.#polledCount = 0;
     this.#stopTimer();
     this.#drained.resolve();
   }
@@ -194,57 +194,57 @@ export class LinkEmulator {
 
   #dispatch(to: ProcessId, datagram: Uint8Array, delays: readonly Millis[]): void {
     const now = this.#clock.now();
-    let kept: Uint8Array | undefined; // A duplicate shares this copy.
-    let immediate = 0;
+    let queuedCopy: Uint8Array | undefined; // A duplicate shares this copy.
+    let immediateCount = 0;
     for (const delayMs of delays) {
       if (delayMs === 0) {
-        immediate++;
+        immediateCount++;
         continue;
       }
       // Don't use `slice`: on a Node.js Buffer it returns a view.
-      kept ??= this.#options.areConstant ? datagram : new Uint8Array(datagram);
+      queuedCopy ??= this.#options.areConstant ? datagram : new Uint8Array(datagram);
       const isPolled = delayMs < POLL_MS;
-      this.#queue.push(now + delayMs, { to, datagram: kept, isPolled });
-      this.#inFlightBytes += queuedCost(kept);
-      if (isPolled) this.#polled++;
+      this.#queue.push(now + delayMs, { to, datagram: queuedCopy, isPolled });
+      this.#inFlightBytes += queuedCost(queuedCopy);
+      if (isPolled) this.#polledCount++;
       this.#counts.delayed++;
     }
-    if (kept !== undefined) this.#schedule(now);
-    while (immediate-- > 0 && !this.#isClosed) this.#options.transmit(to, datagram);
+    if (queuedCopy !== undefined) this.#schedule(now);
+    while (immediateCount-- > 0 && !this.#isClosed) this.#options.transmit(to, datagram);
   }
 
   /** Ensures that {@linkcode #release} is called when the first copy is due. */
   #schedule(now: Millis): void {
-    const due = this.#queue.nextDue;
-    if (this.#polled > 0) {
+    const dueAt = this.#queue.nextDue;
+    if (this.#polledCount > 0) {
       this.#stopTimer();
-      if (!this.#isTurnAwaited) this.#clock.nextTurn(this.#onTurn);
-      this.#isTurnAwaited = true;
-    } else if (due < this.#timerDue) {
+      if (!this.#isTurnScheduled) this.#clock.nextTurn(this.#onTurn);
+      this.#isTurnScheduled = true;
+    } else if (dueAt < this.#timerDueAt) {
       this.#stopTimer();
-      this.#timer = this.#clock.startTimer(this.#onTimer, due - now);
-      this.#timerDue = due;
+      this.#timer = this.#clock.startTimer(this.#onTimer, dueAt - now);
+      this.#timerDueAt = dueAt;
     }
   }
 
   readonly #onTurn = (): void => {
-    this.#isTurnAwaited = false;
+    this.#isTurnScheduled = false;
     this.#release();
   };
 
   readonly #onTimer = (): void => {
     this.#timer = undefined;
-    this.#timerDue = Infinity;
+    this.#timerDueAt = Infinity;
     this.#release();
   };
 
   /** Transmits due copies. */
   #release(): void {
     const now = this.#clock.now();
-    while (this.#queue.nextDue <= now + (this.#polled > 0 ? 0 : EARLY_MS)) {
+    while (this.#queue.nextDue <= now + (this.#polledCount > 0 ? 0 : EARLY_MS)) {
       const { to, datagram, isPolled } = this.#queue.pop()!;
       this.#inFlightBytes -= queuedCost(datagram);
-      if (isPolled) this.#polled--;
+      if (isPolled) this.#polledCount--;
       this.#options.transmit(to, datagram);
     }
     this.#schedule(now);
@@ -256,7 +256,7 @@ export class LinkEmulator {
   #stopTimer(): void {
     this.#timer?.stop();
     this.#timer = undefined;
-    this.#timerDue = Infinity;
+    this.#timerDueAt = Infinity;
   }
 }
 

@@ -7,8 +7,8 @@
  * 1. lost, with probability `lossRate`: no copy arrives;
  * 2. otherwise duplicated, with probability `duplicateRate`: two copies, each with its own delay;
  * 3. each copy's delay is uniform in `[delayMs - jitterMs, delayMs + jitterMs]`, at least 0;
- * 4. each copy is held back, with probability `reorderRate`, for an additional time uniform in
- *    `[0, holdBackMs]`. (netem does the opposite: it sends such a packet immediately, ahead of the
+ * 4. each copy is held back, with probability `reorderRate`, for an additional time uniform in `[0,
+ *    holdBackMs]`. (netem does the opposite: it sends such a packet immediately, ahead of the
  *    others, which needs a delay to work, and makes a link faster than specified.)
  *
  * A parameter that is 0 draws no random number.
@@ -19,8 +19,8 @@
  * import { combineLinks, PERFECT_LINK } from "./link_spec.ts";
  *
  * const spec = combineLinks(PERFECT_LINK, { delayMs: 40, lossRate: 0.5 });
- * const fate = new LinkModel(spec, new Random([42, 0, 1]));
- * const delays = fate.next();
+ * const model = new LinkModel(spec, new Random([42, 0, 1]));
+ * const delays = model.next();
  * console.assert(delays.length === 0 || delays[0] === 40);
  * ```
  */
@@ -29,17 +29,17 @@ import type { Millis } from "../../base/process.ts";
 import type { Random } from "../../base/random.ts";
 import { checkLinkSpec, holdBackMs, type LinkSpec } from "./link_spec.ts";
 
-const LOST: readonly Millis[] = Object.freeze([]);
+const NO_COPIES: readonly Millis[] = Object.freeze([]);
 
 /** Decides the loss, duplication and delay of successive datagrams from one process to another. */
 export class LinkModel {
   readonly #spec: LinkSpec;
   readonly #random: Random;
   readonly #holdBackMs: Millis;
-  #heldBack = 0;
+  #heldBackCount = 0;
   // Reused for each datagram, so that deciding allocates nothing.
-  readonly #single: [Millis] = [0];
-  readonly #double: [Millis, Millis] = [0, 0];
+  readonly #singleDelay: [Millis] = [0];
+  readonly #duplicateDelays: [Millis, Millis] = [0, 0];
 
   /**
    * @param random A dedicated stream, so that a datagram's outcome depends only on its position
@@ -61,36 +61,36 @@ export class LinkModel {
    */
   next(): readonly Millis[] {
     const { lossRate, duplicateRate } = this.#spec;
-    this.#heldBack = 0;
-    if (this.#happens(lossRate)) return LOST;
-    if (this.#happens(duplicateRate)) {
-      this.#double[0] = this.#delay();
-      this.#double[1] = this.#delay();
-      return this.#double;
+    this.#heldBackCount = 0;
+    if (this.#chance(lossRate)) return NO_COPIES;
+    if (this.#chance(duplicateRate)) {
+      this.#duplicateDelays[0] = this.#drawDelay();
+      this.#duplicateDelays[1] = this.#drawDelay();
+      return this.#duplicateDelays;
     }
-    this.#single[0] = this.#delay();
-    return this.#single;
+    this.#singleDelay[0] = this.#drawDelay();
+    return this.#singleDelay;
   }
 
   /** How many copies of the last datagram are held back by `reorder`. */
   get heldBack(): number {
-    return this.#heldBack;
+    return this.#heldBackCount;
   }
 
-  #delay(): Millis {
+  #drawDelay(): Millis {
     const { delayMs, jitterMs, reorderRate } = this.#spec;
     let delay = delayMs;
     if (jitterMs > 0) {
       delay = Math.max(0, this.#random.between(delayMs - jitterMs, delayMs + jitterMs));
     }
-    if (this.#happens(reorderRate)) {
-      this.#heldBack++;
+    if (this.#chance(reorderRate)) {
+      this.#heldBackCount++;
       delay += this.#random.between(0, this.#holdBackMs);
     }
     return delay;
   }
 
-  #happens(probability: number): boolean {
+  #chance(probability: number): boolean {
     return probability > 0 && this.#random.chance(probability);
   }
 }

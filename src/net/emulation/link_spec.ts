@@ -77,13 +77,13 @@ export const PERFECT_LINK: LinkSpec = Object.freeze({
 });
 
 /** A parameter's field and text format. */
-interface Knob {
+interface LinkParameter {
   readonly field: keyof LinkSpec;
   readonly parse: (text: string) => number;
   readonly format: (value: number) => string;
 }
 
-const KNOBS: ReadonlyMap<string, Knob> = new Map<string, Knob>([
+const LINK_PARAMETERS: ReadonlyMap<string, LinkParameter> = new Map<string, LinkParameter>([
   ["delay", { field: "delayMs", parse: parseDuration, format: formatDuration }],
   ["jitter", { field: "jitterMs", parse: parseDuration, format: formatDuration }],
   ["loss", { field: "lossRate", parse: parsePercentage, format: formatPercentage }],
@@ -91,7 +91,7 @@ const KNOBS: ReadonlyMap<string, Knob> = new Map<string, Knob>([
   ["reorder", { field: "reorderRate", parse: parsePercentage, format: formatPercentage }],
 ]);
 
-const KEYS = [...KNOBS.keys()].join(", ");
+const KEY_LIST = [...LINK_PARAMETERS.keys()].join(", ");
 
 /**
  * Parses any subset of `delay=40ms,jitter=5ms,loss=1%,duplicate=1%,reorder=1%`, in any order.
@@ -106,14 +106,16 @@ export function parseLinkSpec(text: string): Partial<LinkSpec> {
   }
   const spec: { -readonly [Field in keyof LinkSpec]?: number } = {};
   for (const item of text.split(",")) {
-    const equals = item.indexOf("=");
-    const key = equals < 0 ? item : item.slice(0, equals);
-    const value = equals < 0 ? "" : item.slice(equals + 1);
-    const knob = KNOBS.get(key);
-    if (knob === undefined) throw unknownKey(key);
+    const equalsIndex = item.indexOf("=");
+    const key = equalsIndex < 0 ? item : item.slice(0, equalsIndex);
+    const value = equalsIndex < 0 ? "" : item.slice(equalsIndex + 1);
+    const parameter = LINK_PARAMETERS.get(key);
+    if (parameter === undefined) throw unknownKeyError(key);
     if (value === "") throw new SyntaxError(`The link's ${key} has no value`);
-    if (spec[knob.field] !== undefined) throw new SyntaxError(`The link's ${key} is given twice`);
-    spec[knob.field] = parseValue(key, knob, value);
+    if (spec[parameter.field] !== undefined) {
+      throw new SyntaxError(`The link's ${key} is given twice`);
+    }
+    spec[parameter.field] = parseValue(key, parameter, value);
   }
   return spec;
 }
@@ -127,7 +129,7 @@ export function formatLinkSpec(spec: LinkSpec): string {
 /** Formats all given parameters, including zeros. The inverse of {@linkcode parseLinkSpec}. */
 export function formatLinkOverride(override: Partial<LinkSpec>): string {
   const items: string[] = [];
-  for (const [key, { field, format }] of KNOBS) {
+  for (const [key, { field, format }] of LINK_PARAMETERS) {
     const value = override[field];
     if (value !== undefined) items.push(`${key}=${format(value)}`);
   }
@@ -179,16 +181,16 @@ export function checkLinkSpec(spec: LinkSpec): void {
   }
 }
 
-function parseValue(key: string, knob: Knob, value: string): number {
+function parseValue(key: string, parameter: LinkParameter, value: string): number {
   try {
-    return knob.parse(value);
+    return parameter.parse(value);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new SyntaxError(`The link's ${key} is invalid: ${error.message}`, { cause: error });
   }
 }
 
-function unknownKey(key: string): SyntaxError {
-  if (key === "") return new SyntaxError(`The link has an item without a key: use ${KEYS}`);
-  return new SyntaxError(`The link has no ${JSON.stringify(key)}: use ${KEYS}`);
+function unknownKeyError(key: string): SyntaxError {
+  if (key === "") return new SyntaxError(`The link has an item without a key: use ${KEY_LIST}`);
+  return new SyntaxError(`The link has no ${JSON.stringify(key)}: use ${KEY_LIST}`);
 }

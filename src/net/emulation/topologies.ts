@@ -43,9 +43,9 @@ const JITTER_SHARE = 0.01;
  * The topology `aws-2020`: nine regions, one-way delays of 0.05 to 169.05 ms. It has no loss,
  * since links between regions lose next to nothing; `--loss` adds some.
  */
-export const AWS_2020: Topology = createTopology("aws-2020", links());
+export const AWS_2020: Topology = createTopology("aws-2020", awsLinks());
 
-function* links(): Generator<DirectedLink> {
+function* awsLinks(): Generator<DirectedLink> {
   for (const [index, row] of ROUND_TRIPS_MS.entries()) {
     for (const [offset, roundTripMs] of row.entries()) {
       const delayMs = roundTripMs / 2;

@@ -54,19 +54,19 @@ export interface DirectedLink {
  * @throws {RangeError} if no links are given, or a pair of regions has no link.
  */
 export function createTopology(name: string, links: Iterable<DirectedLink>): Topology {
-  const rows = new Map<string, Map<string, LinkSpec>>();
+  const linksBySource = new Map<string, Map<string, LinkSpec>>();
   for (const { from, to, spec } of links) {
-    rows.getOrInsertComputed(from, () => new Map()).set(to, spec);
-    rows.getOrInsertComputed(to, () => new Map());
+    linksBySource.getOrInsertComputed(from, () => new Map()).set(to, spec);
+    linksBySource.getOrInsertComputed(to, () => new Map());
   }
-  const regions = [...rows.keys()];
+  const regions = [...linksBySource.keys()];
   if (regions.length === 0) throw new RangeError("There is no region: write REGION REGION LINK");
-  addMissingLinks(rows, regions);
+  addMissingLinks(linksBySource, regions);
 
   function link(from: string, to: string): LinkSpec {
-    const spec = rows.get(from)?.get(to);
+    const spec = linksBySource.get(from)?.get(to);
     if (spec !== undefined) return spec;
-    throw unknownRegion(topology, rows.has(from) ? to : from);
+    throw unknownRegionError(topology, linksBySource.has(from) ? to : from);
   }
   const topology: Topology = {
     name,
@@ -93,20 +93,20 @@ export function regionOf(topology: Topology, process: ProcessId): string {
  * @throws {RangeError} listing the known regions, if it doesn't.
  */
 export function knownRegion(topology: Topology, region: string): string {
-  if (!topology.regions.includes(region)) throw unknownRegion(topology, region);
+  if (!topology.regions.includes(region)) throw unknownRegionError(topology, region);
   return region;
 }
 
 /** Adds missing return links, and links within regions. */
 function addMissingLinks(
-  rows: Map<string, Map<string, LinkSpec>>,
+  linksBySource: Map<string, Map<string, LinkSpec>>,
   regions: readonly string[],
 ): void {
   for (const [index, a] of regions.entries()) {
-    const fromA = rows.get(a)!;
+    const fromA = linksBySource.get(a)!;
     if (!fromA.has(a)) fromA.set(a, PERFECT_LINK);
     for (const b of regions.slice(index + 1)) {
-      const fromB = rows.get(b)!;
+      const fromB = linksBySource.get(b)!;
       const link = fromA.get(b) ?? fromB.get(a);
       if (link === undefined) throw new RangeError(`No link between ${a} and ${b}`);
       fromA.set(b, link);
@@ -115,7 +115,9 @@ function addMissingLinks(
   }
 }
 
-function unknownRegion(topology: Topology, region: string): RangeError {
-  const known = topology.regions.join(", ");
-  return new RangeError(`No region ${JSON.stringify(region)} in ${topology.name}: use ${known}`);
+function unknownRegionError(topology: Topology, region: string): RangeError {
+  const regionList = topology.regions.join(", ");
+  return new RangeError(
+    `No region ${JSON.stringify(region)} in ${topology.name}: use ${regionList}`,
+  );
 }

@@ -56,7 +56,7 @@ function rumor(origin: number, seq = 1): SaidRumor {
 /** Builds a history that by default is settled from time 0. */
 class HistoryBuilder {
   readonly events: GossipEvent[] = [];
-  readonly tellings: RumorSendCount[] = [];
+  readonly sends: RumorSendCount[] = [];
   #at = 0;
 
   /** A node creates its next rumor, and delivers it. */
@@ -95,8 +95,8 @@ class HistoryBuilder {
     return this.#add({ event: "peer", node, run: defaultRun(node), other, isUp });
   }
 
-  send(node: number, told: SaidRumor, times: number): this {
-    this.tellings.push({ node, run: defaultRun(node), rumor: told, times, lastAt: this.#at });
+  send(node: number, sentRumor: SaidRumor, times: number): this {
+    this.sends.push({ node, run: defaultRun(node), rumor: sentRumor, times, lastAt: this.#at });
     return this;
   }
 
@@ -112,7 +112,7 @@ class HistoryBuilder {
     return {
       nodes: NODES,
       events: this.events,
-      sendCounts: this.tellings,
+      sendCounts: this.sends,
       exchanges: [],
       firewalls: [],
       settledAt: 0,

@@ -73,9 +73,9 @@ export const blocks = [
     ],
     [
       "peer",
-      "UDP for multicasts and TCP for start signals and logs, both on the host of --listen; " +
-      "by default any free ports of the address from which it connects to the manager, or of all if " +
-      "others reach a closed group's manager here.",
+      "UDP for multicasts and TCP for start signals and logs, both on the host of --listen. By " +
+      "default, any free ports of the address from which it connects to the manager; or of all " +
+      "addresses, if a closed group's manager runs on this machine and others reach it.",
     ],
     [
       "compare",

@@ -6,7 +6,6 @@ import { AWS_2020, LAN } from "../../../net/emulation/topologies.ts";
 
 export const title = "Topologies: where processes are, and the links between them";
 
-/** An example of a topology file. */
 export const FILE = [
   "# from  to      link",
   "home    home    delay=0.2ms",
@@ -28,7 +27,7 @@ export const blocks = [
     [
       AWS_2020.name,
       `${AWS_2020.regions.length} AWS regions: ${AWS_2020.regions.join(", ")}. The round-trip ` +
-      `times are means measured on 2020-06-05: from ${roundTrips()}. A one-way delay is half of ` +
+      `times are means measured on 2020-06-05: from ${describeRoundTripRange()}. A one-way delay is half of ` +
       "that, with a jitter of 1%; there is no loss. This is the default of lab, except with " +
       "--inventory.",
     ],
@@ -72,11 +71,12 @@ export const blocks = [
 ];
 
 /** Describes the shortest and the longest round-trip time between two regions. */
-function roundTrips(): string {
+function describeRoundTripRange(): string {
   const { regions } = AWS_2020;
-  const trips = regions.flatMap((a, index) =>
+  const regionPairs = regions.flatMap((a, index) =>
     regions.slice(index + 1).map((b) => ({ a, b, ms: AWS_2020.roundTripMs(a, b) }))
   ).sort((x, y) => x.ms - y.ms);
-  const format = ({ a, b, ms }: (typeof trips)[number]) => `${ms.toFixed(1)} ms (${a} and ${b})`;
-  return `${format(trips.at(0)!)} to ${format(trips.at(-1)!)}`;
+  const format = ({ a, b, ms }: (typeof regionPairs)[number]) =>
+    `${ms.toFixed(1)} ms (${a} and ${b})`;
+  return `${format(regionPairs.at(0)!)} to ${format(regionPairs.at(-1)!)}`;
 }
