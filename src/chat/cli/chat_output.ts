@@ -61,8 +61,8 @@ export class ChatOutput extends SessionOutput implements Disposable {
       case "blocked":
         this.event({ event: "blocked", for: event.names });
         if (event.names.length > 0) {
-          const others = nameList(event.names);
-          this.notice(`You are cut off from ${others}; your lines are kept, and sent later`);
+          const otherNames = nameList(event.names);
+          this.notice(`You are cut off from ${otherNames}; your lines are kept, and sent later`);
         } else if (this.#hasStarted) this.notice("Lines appear again");
         return;
       case "outside":
@@ -175,8 +175,10 @@ export class ChatOutput extends SessionOutput implements Disposable {
       this.#announce(joined.filter(wasSeen), "is back", "are back");
       this.#announce(joined.filter((name) => !wasSeen(name)), "has joined", "have joined");
     } else {
-      const others = members.filter((name) => name !== this.self);
-      const withOthers = others.length === 0 ? ", alone so far" : ` with ${nameList(others)}`;
+      const otherNames = members.filter((name) => name !== this.self);
+      const withOthers = otherNames.length === 0
+        ? ", alone so far"
+        : ` with ${nameList(otherNames)}`;
       const hint = wasSeen(this.self) ? "" : "; /help lists the commands";
       this.notice(`You are ${wasSeen(this.self) ? "back " : ""}in the chat${withOthers}${hint}`);
     }

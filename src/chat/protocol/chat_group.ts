@@ -16,71 +16,8 @@ import type { ChatCodec, ChatNews, ChatState, SentLine } from "./chat_messages.t
  *
  * Trade-off: higher limits cover a longer absence, and lower ones send less to each joiner.
  */
-const MAX_LINES = 1000;
-const MAX_CHARACTERS = 256 * 1024;
-
-interface MissedLines {
-  readonly lines: readonly SentLine[];
-  /** The number of earlier missed lines that are no longer kept. */
-  readonly lost: number;
-}
-
-/** The recent lines of a chat, for joiners and rejoining members, with a count per sender. */
-class Transcript {
-  #lines: SentLine[] = [];
-  #characterCount = 0;
-  /**
-   * Entries are never removed: a rejoining member learns from its entry which of its lines the
-   * others have.
-   */
-  readonly #deliveredCounts = new Map<number, number>();
-
-  /** Returns the number of the sender's delivered lines. */
-  countOf(sender: number): number {
-    return this.#deliveredCounts.get(sender) ?? 0;
-  }
-
-  /**
-   * Appends a line. Returns false for a duplicate, which occurs if a group ended before the sender
-   * learned of the delivery.
-   */
-  append(line: SentLine): boolean {
-    if (line.seq <= this.countOf(line.sender)) return false;
-    this.#deliveredCounts.set(line.sender, line.seq);
-    this.#lines.push(line);
-    this.#characterCount += line.text.length;
-    while (this.#lines.length > MAX_LINES || this.#characterCount > MAX_CHARACTERS) {
-      this.#characterCount -= this.#lines.shift()!.text.length;
-    }
-    return true;
-  }
-
-  /** Returns the sender's retained lines after its first `count`. */
-  linesAfter(sender: number, count: number): readonly SentLine[] {
-    return this.#lines.filter((line) => line.sender === sender && line.seq > count);
-  }
-
-  get state(): ChatState {
-    return { lines: this.#lines, counts: this.#deliveredCounts };
-  }
-
-  /** Merges a transferred state, and returns the lines that were new. */
-  restore({ lines, counts }: ChatState): MissedLines {
-    let count = 0;
-    for (const [sender, sentCount] of counts) {
-      count += Math.max(0, sentCount - this.countOf(sender));
-    }
-    const missed = lines.filter((line) => this.append(line));
-    for (const [sender, sentCount] of counts) {
-      this.#deliveredCounts.set(sender, Math.max(sentCount, this.countOf(sender)));
-    }
-    return { lines: missed, lost: Math.max(0, count - missed.length) };
-  }
-}
-
-function toLineEvent(type: "deliver" | "earlier", { name, seq, text }: SentLine): ChatNews {
-  return { type, sender: name, seq, text };
-}
+const MAX_TRANSCRIPT_LINES = 1000;
+const MAX_TRANSCRIPT_CHARACTERS = 256 * 1024;
 
 /** How long a joiner waits for the next part of the transcript. */
 const STATE_TIMEOUT_MS: Millis = 5000;
@@ -198,4 +135,69 @@ class ChatApplication implements Application {
     this.#missedEvents = [];
     for (const missedEvent of missed) this.#outbox.onEvent(missedEvent);
   }
+}
+
+interface MissedLines {
+  readonly lines: readonly SentLine[];
+  /** The number of earlier missed lines that are no longer kept. */
+  readonly lost: number;
+}
+
+/** The recent lines of a chat, for joiners and rejoining members, with a count per sender. */
+class Transcript {
+  #lines: SentLine[] = [];
+  #characterCount = 0;
+  /**
+   * Entries are never removed: a rejoining member learns from its entry which of its lines the
+   * others have.
+   */
+  readonly #deliveredCounts = new Map<number, number>();
+
+  /** Returns the number of the sender's delivered lines. */
+  countOf(sender: number): number {
+    return this.#deliveredCounts.get(sender) ?? 0;
+  }
+
+  /**
+   * Appends a line. Returns false for a duplicate, which occurs if a group ended before the sender
+   * learned of the delivery.
+   */
+  append(line: SentLine): boolean {
+    if (line.seq <= this.countOf(line.sender)) return false;
+    this.#deliveredCounts.set(line.sender, line.seq);
+    this.#lines.push(line);
+    this.#characterCount += line.text.length;
+    while (
+      this.#lines.length > MAX_TRANSCRIPT_LINES || this.#characterCount > MAX_TRANSCRIPT_CHARACTERS
+    ) {
+      this.#characterCount -= this.#lines.shift()!.text.length;
+    }
+    return true;
+  }
+
+  /** Returns the sender's retained lines after its first `count`. */
+  linesAfter(sender: number, count: number): readonly SentLine[] {
+    return this.#lines.filter((line) => line.sender === sender && line.seq > count);
+  }
+
+  get state(): ChatState {
+    return { lines: this.#lines, counts: this.#deliveredCounts };
+  }
+
+  /** Merges a transferred state, and returns the lines that were new. */
+  restore({ lines, counts }: ChatState): MissedLines {
+    let count = 0;
+    for (const [sender, sentCount] of counts) {
+      count += Math.max(0, sentCount - this.countOf(sender));
+    }
+    const missed = lines.filter((line) => this.append(line));
+    for (const [sender, sentCount] of counts) {
+      this.#deliveredCounts.set(sender, Math.max(sentCount, this.countOf(sender)));
+    }
+    return { lines: missed, lost: Math.max(0, count - missed.length) };
+  }
+}
+
+function toLineEvent(type: "deliver" | "earlier", { name, seq, text }: SentLine): ChatNews {
+  return { type, sender: name, seq, text };
 }

@@ -32,8 +32,8 @@ export async function loggedReport(
 ): Promise<ReportData> {
   const runReports: OrderReport[] = [];
   const origins: (string | null)[] = [];
-  for (const checked of runs) {
-    const { directory, run, damaged, latencyOf, notes, uncheckable, logNames } = checked.logged;
+  for (const checkedLog of runs) {
+    const { directory, run, damaged, latencyOf, notes, uncheckable, logNames } = checkedLog.logged;
     const trace = await readTrace(directory, run.processes).catch((error: Error) => {
       terminal.event({
         event: "problem",
@@ -49,17 +49,17 @@ export async function loggedReport(
     origins.push(origin);
     runReports.push(
       await reportRun({
-        event: summarizeLoggedRun(checked),
-        judgement: checked.judgement,
+        event: summarizeLoggedRun(checkedLog),
+        judgement: checkedLog.judgement,
         // Unusable logs don't show which processes finished either.
-        ...(isUnusable(checked.logged)
+        ...(isUnusable(checkedLog.logged)
           ? { run: { ...run, incomplete: new Set() }, damaged: new Set() }
           : { run, damaged }),
         names: notes.names,
         logNames,
         regions: notes.regions,
         problems: [
-          ...isUnusable(checked.logged) ? [`nothing can be checked: ${uncheckable}`] : [],
+          ...isUnusable(checkedLog.logged) ? [`nothing can be checked: ${uncheckable}`] : [],
           ...notes.problems,
         ],
         delays,

@@ -369,7 +369,7 @@ export class GroupRun {
   ): readonly (readonly ProcessId[])[] {
     const parts = slots.map((part) => part.map((slot) => this.#slots[slot]!.link.process));
     for (const part of parts) {
-      const from = parts.filter((other) => other !== part).flat();
+      const from = parts.filter((otherPart) => otherPart !== part).flat();
       for (const process of part) this.links[process]!.send({ type: "cut", from, ms });
     }
     return parts;
@@ -389,14 +389,16 @@ export class GroupRun {
 
   /** Reports the processes that have no quorum. */
   #reportNoQuorum(liveLinks: readonly PeerLink[]): void {
-    const blocked = liveLinks.filter(({ isActive, blockedBy }) => isActive && blockedBy.length > 0);
-    const key = blocked.map(({ process }) => process).join();
+    const linksWithoutQuorum = liveLinks.filter(({ isActive, blockedBy }) =>
+      isActive && blockedBy.length > 0
+    );
+    const key = linksWithoutQuorum.map(({ process }) => process).join();
     if (key === this.#lastNoQuorumKey) return;
     this.#lastNoQuorumKey = key;
     clearTimeout(this.#noQuorumTimer);
     this.#noQuorumTimer = setTimeout(() => {
-      const without = new Set(blocked.flatMap(({ blockedBy }) => blockedBy));
-      const processes = blocked.map(({ process }) => process);
+      const without = new Set(linksWithoutQuorum.flatMap(({ blockedBy }) => blockedBy));
+      const processes = linksWithoutQuorum.map(({ process }) => process);
       this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
     }, NO_QUORUM_BATCH_MS);
   }

@@ -105,8 +105,8 @@ async function listen(address: Address, options: ManagerServerOptions): Promise<
     if (error instanceof StateFileError) throw inputError(error);
     if (!((error as Error).cause instanceof Deno.errors.AddrInUse)) throw error;
     const { host, port } = address;
-    const existing = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
-    const isManager = await listMembers(existing, {
+    const existingManager = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
+    const isManager = await listMembers(existingManager, {
       timeoutMs: 1000,
       authenticator: options.authenticator,
     })

@@ -227,7 +227,7 @@ export class ManagerServer {
       case "renew": {
         const state = this.#registry.renew(request.name, request.lease, now);
         this.#recordView(request, now);
-        if (state.type !== "valid") return lost(state);
+        if (state.type !== "valid") return invalidLeaseReply(state);
         return { type: "renewed", leaseMs: this.#leaseMs, ...this.#externalAddress };
       }
       case "deregister":
@@ -292,7 +292,7 @@ export class ManagerServer {
   #deregister(request: Request<"deregister">, now: number): ManagerReply {
     this.#recordView(request, now);
     const outcome = this.#registry.deregister(request.name, request.lease, now, request.id);
-    if (outcome.type !== "valid") return lost(outcome);
+    if (outcome.type !== "valid") return invalidLeaseReply(outcome);
     this.#onChange({ type: "left", member: outcome.registrant });
     return { type: "deregistered" };
   }
@@ -326,8 +326,9 @@ export class ManagerServer {
   }
 }
 
-/** Returns the reply for a lease that is no longer valid. */
-function lost(state: Exclude<LeaseState<Registrant>, { type: "valid" }>): ManagerReply {
+function invalidLeaseReply(
+  state: Exclude<LeaseState<Registrant>, { type: "valid" }>,
+): ManagerReply {
   return state.type === "replaced" ? { type: "replaced", by: state.by } : { type: "unknown" };
 }
 

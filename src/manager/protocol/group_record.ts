@@ -117,7 +117,7 @@ export class GroupRecord {
    */
   register(process: RecordedProcess): void {
     this.#entries = this.#entries.filter((entry) => !isReplacedBy(entry.process, process));
-    this.#departed = this.#departed.filter((other) => !isSameProcess(other, process));
+    this.#departed = this.#departed.filter((candidate) => !isSameProcess(candidate, process));
     for (const entry of this.#entries) {
       if (entry.process.name !== process.name) continue;
       entry.process = { ...entry.process, isSuperseded: true };
@@ -137,19 +137,22 @@ export class GroupRecord {
     const entry = this.#leaseHolder(name);
     if (entry === undefined) return;
     entry.hasLease = false;
-    if (entry.isExcluded) this.#entries = this.#entries.filter((other) => other !== entry);
+    if (entry.isExcluded) this.#entries = this.#entries.filter((candidate) => candidate !== entry);
   }
 
   /** Records that the process has exited. */
   remove(process: RecordedProcess): void {
-    const matches = (other: RecordedProcess) => isSameProcess(other, process);
-    const matchesId = (other: RecordedProcess) => other.id === process.id && matches(other);
+    const matches = (candidate: RecordedProcess) => isSameProcess(candidate, process);
+    const matchesId = (candidate: RecordedProcess) =>
+      candidate.id === process.id && matches(candidate);
     this.#entries = this.#entries.filter((entry) => !matchesId(entry.process));
     // Views contain the member IDs that older releases don't register. An ID distinguishes the
     // process from a restart at the same address.
     const viewMember = this.#views.flatMap(({ members }) => members).find(matches);
     const { name, udp, id } = viewMember ?? process;
-    this.#departed = this.#departed.filter((other) => other.id !== id || !matches(other));
+    this.#departed = this.#departed.filter((candidate) =>
+      candidate.id !== id || !matches(candidate)
+    );
     this.#departed.push(id === undefined ? { name, udp } : { name, udp, id });
     this.#trim();
   }
@@ -164,10 +167,10 @@ export class GroupRecord {
     // its former group may have no member left to report the departure.
     const isNotReporter = ({ name, id }: RecordedProcess) =>
       name !== reporter.name || id !== reporter.id;
-    this.#views = this.#views.map((other) =>
-      other.group === view.group
-        ? other
-        : { ...other, members: other.members.filter(isNotReporter) }
+    this.#views = this.#views.map((candidate) =>
+      candidate.group === view.group
+        ? candidate
+        : { ...candidate, members: candidate.members.filter(isNotReporter) }
     );
     if (latestView === undefined || view.number > latestView.number) {
       this.#installView(view, latestView);
@@ -180,7 +183,7 @@ export class GroupRecord {
   }
 
   #installView(view: ReportedView, previous: ReportedView | undefined): void {
-    this.#views = this.#views.filter((other) => other !== previous);
+    this.#views = this.#views.filter((candidate) => candidate !== previous);
     if (this.#views.length >= MAX_VIEWS) {
       const endedViewIndex = this.#views.findIndex(({ members }) =>
         members.every((member) => includesProcess(this.#departed, member))
@@ -262,5 +265,5 @@ function isReplacedBy(entry: RecordedProcess, registrant: RecordedProcess): bool
 }
 
 function includesProcess(processes: readonly RecordedProcess[], process: RecordedProcess): boolean {
-  return processes.some((other) => isSameProcess(other, process));
+  return processes.some((candidate) => isSameProcess(candidate, process));
 }

@@ -156,7 +156,9 @@ export class Registry<R extends Registrant> {
       for (const lost of group.lost) if (hasTakenAddress(registrant, lost)) group.remove(lost);
     }
     record?.register(registrant);
-    const replaced = conflictingEntries.flatMap((other) => [...other.replaced, other.lease]);
+    const replaced = conflictingEntries.flatMap((
+      candidate,
+    ) => [...candidate.replaced, candidate.lease]);
     this.#entries.set(registrant.name, {
       registrant,
       registeredAt: now,
@@ -164,7 +166,7 @@ export class Registry<R extends Registrant> {
       expiresAt: now + this.#leaseMs,
       replaced: replaced.slice(-MAX_REPLACED_LEASES),
     });
-    return conflictingEntries.map((other) => other.registrant);
+    return conflictingEntries.map((candidate) => candidate.registrant);
   }
 
   /** Extends the lease to `now + leaseMs` if it is valid. */
@@ -201,7 +203,7 @@ export class Registry<R extends Registrant> {
       record?.remove(entry.registrant);
       return { type: "valid", registrant: entry.registrant };
     }
-    const lost = record?.lost.find((other) => other.name === name && other.id === id);
+    const lost = record?.lost.find((candidate) => candidate.name === name && candidate.id === id);
     if (lost?.id !== undefined) record?.remove(lost);
     return this.#invalidLeaseState(lease);
   }

@@ -41,7 +41,7 @@ export interface RunDescription {
   readonly log?: "full" | "none";
   readonly latencyOf: LatencyOf;
   readonly traffic?: { readonly datagrams: number; readonly bytes: number } | null;
-  /** The properties to check, if they differ from those that the order promises. */
+  /** The required properties, if they aren't the order's promises. Named like the JSON field. */
   readonly demanded?: readonly PromisedProperty[];
   /** Whether processes multicast as fast as they could, so that the rate is meaningful. */
   readonly measuresRate: boolean;

@@ -278,8 +278,8 @@ export class GroupRegistration {
     const isSame = (a: Contact, b: Contact) =>
       isSameProcess({ name: a.name, udp: a, id: a.id }, { name: b.name, udp: b, id: b.id });
     this.#recentDeaths = allDeaths.filter((contact, i) =>
-      allDeaths.findIndex((other) => isSame(contact, other)) === i &&
-      !contacts.some((other) => isSame(contact, other))
+      allDeaths.findIndex((candidate) => isSame(contact, candidate)) === i &&
+      !contacts.some((candidate) => isSame(contact, candidate))
     ).slice(-MAX_RECENT_DEATHS);
     return this.#recentDeaths;
   }
@@ -289,9 +289,9 @@ export class GroupRegistration {
    */
   async #checkNameConflict({ members }: MemberList): Promise<void> {
     const { name, udp, authenticator } = this.#options;
-    const other = members.find((member) => member.name === this.#qualifiedName(name));
-    if (other === undefined || formatAddress(other.udp) === formatAddress(udp)) return;
-    if (await isLiveMember(other.control, authenticator)) {
+    const candidate = members.find((member) => member.name === this.#qualifiedName(name));
+    if (candidate === undefined || formatAddress(candidate.udp) === formatAddress(udp)) return;
+    if (await isLiveMember(candidate.control, authenticator)) {
       throw new Error(`${name} is already in the ${this.#noun}; choose another name`);
     }
   }

@@ -34,41 +34,6 @@ import { Payloads } from "./payload.ts";
 /** Process numbers from this value up take two bytes, the first of which has this bit set. */
 const TWO_BYTE_FLAG = 0x80;
 
-/**
- * Encodes a journal's deliveries, which are the state that joiners receive. Each sender's messages
- * are delivered in order, so the list of senders is enough.
- */
-function saveDeliveries(journal: Journal): Uint8Array {
-  const { kind, sender } = journal.columns();
-  const state = new Uint8Array(2 * kind.length);
-  let offset = 0;
-  for (let i = 0; i < kind.length; i++) {
-    if (kind[i] !== DELIVER) continue;
-    const process = sender[i]!;
-    if (process >= TWO_BYTE_FLAG) state[offset++] = TWO_BYTE_FLAG | (process >>> 7);
-    state[offset++] = process & 0x7f;
-  }
-  return state.slice(0, offset);
-}
-
-/** Appends the deliveries that the journal is missing, and returns their count per sender. */
-function restoreDeliveries(journal: Journal, state: Uint8Array): readonly number[] {
-  const { kind, sender } = journal.columns();
-  const existingCounts = new Array<number>(MAX_GROUP_SIZE).fill(0);
-  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) existingCounts[sender[i]!]!++;
-  const counts = new Array<number>(MAX_GROUP_SIZE).fill(0);
-  for (let offset = 0; offset < state.length; offset++) {
-    const firstByte = state[offset]!;
-    const process: ProcessId = firstByte < TWO_BYTE_FLAG
-      ? firstByte
-      : (firstByte & 0x7f) << 7 | (state[++offset] ?? 0);
-    if (process >= MAX_GROUP_SIZE) break; // A valid state never has such a number.
-    const seq = ++counts[process]!;
-    if (seq > existingCounts[process]!) journal.deliver(process, seq, NaN, NaN);
-  }
-  return counts.map((count, process) => Math.max(0, count - existingCounts[process]!));
-}
-
 /** The maximum number of multicasts in one turn of the event loop. */
 const MAX_MULTICASTS_PER_TURN = 512;
 
@@ -473,4 +438,39 @@ export class GroupHost {
       this.#timer.set(at, this.#now);
     }
   }
+}
+
+/**
+ * Encodes a journal's deliveries, which are the state that joiners receive. Each sender's messages
+ * are delivered in order, so the list of senders is enough.
+ */
+function saveDeliveries(journal: Journal): Uint8Array {
+  const { kind, sender } = journal.columns();
+  const state = new Uint8Array(2 * kind.length);
+  let offset = 0;
+  for (let i = 0; i < kind.length; i++) {
+    if (kind[i] !== DELIVER) continue;
+    const process = sender[i]!;
+    if (process >= TWO_BYTE_FLAG) state[offset++] = TWO_BYTE_FLAG | (process >>> 7);
+    state[offset++] = process & 0x7f;
+  }
+  return state.slice(0, offset);
+}
+
+/** Appends the deliveries that the journal is missing, and returns their count per sender. */
+function restoreDeliveries(journal: Journal, state: Uint8Array): readonly number[] {
+  const { kind, sender } = journal.columns();
+  const existingCounts = new Array<number>(MAX_GROUP_SIZE).fill(0);
+  for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) existingCounts[sender[i]!]!++;
+  const counts = new Array<number>(MAX_GROUP_SIZE).fill(0);
+  for (let offset = 0; offset < state.length; offset++) {
+    const firstByte = state[offset]!;
+    const process: ProcessId = firstByte < TWO_BYTE_FLAG
+      ? firstByte
+      : (firstByte & 0x7f) << 7 | (state[++offset] ?? 0);
+    if (process >= MAX_GROUP_SIZE) break; // A valid state never has such a number.
+    const seq = ++counts[process]!;
+    if (seq > existingCounts[process]!) journal.deliver(process, seq, NaN, NaN);
+  }
+  return counts.map((count, process) => Math.max(0, count - existingCounts[process]!));
 }

@@ -71,9 +71,9 @@ export class JournalTransfer {
 
   /** Queues all current events before the journal can grow, and waits until they are sent. */
   async #sendUpTo(events: number): Promise<void> {
-    let last: Promise<boolean> | undefined;
-    for (const message of this.#unsentMessages(events)) last = this.#receiver.send(message);
-    await last;
+    let lastSend: Promise<boolean> | undefined;
+    for (const message of this.#unsentMessages(events)) lastSend = this.#receiver.send(message);
+    await lastSend;
   }
 
   /** Yields the unsent events and views, up to event number `until`. */

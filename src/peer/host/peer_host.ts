@@ -322,11 +322,12 @@ export class PeerHost implements DatagramHandler {
       const { process: self } = start;
       const liveness = this.#liveness;
       const onGroupEvent = (event: ViewSyncEvent) => this.#options.onEvent?.(toPeerEvent(event));
+      // On the wire, the failure timeout keeps its released name.
+      const { patienceMs: failureTimeoutMs, ...settings } = start;
       host = new GroupHost(
         {
-          ...start,
-          // `patienceMs` is the wire name of the failure timeout.
-          patienceMs: start.patienceMs,
+          ...settings,
+          patienceMs: failureTimeoutMs,
           self,
           members,
           links,

@@ -176,6 +176,6 @@ ioTest("a bug in another order than the simulated one is refused", async () => {
     "--bug",
     "numbering-twice",
   ]);
-  assert.match(stderr, /numbering-twice is a mistake in sequencer, not in causal/);
+  assert.match(stderr, /numbering-twice is a bug in sequencer, not in causal/);
   assert.equal(code, 2);
 });

@@ -6,6 +6,7 @@ import {
   listMembers,
   readList,
   Registration,
+  type RegistrationOptions,
   type RegistrationState,
 } from "../../../src/manager/host/manager_client.ts";
 import {
@@ -57,7 +58,7 @@ async function names(address: Address): Promise<string[]> {
 }
 
 /** However busy the machine is, nobody gives up. */
-const PATIENT = { timeoutMs: BOUND_MS, closeMs: BOUND_MS };
+const LONG_TIMEOUTS: RegistrationOptions = { timeoutMs: BOUND_MS, closeMs: BOUND_MS };
 
 ioTest("registering adds a process to the list, and deregistering removes it", async () => {
   const { manager, clock, address } = await stoppedManager();
@@ -65,7 +66,7 @@ ioTest("registering adds a process to the list, and deregistering removes it", a
   const ada = await Registration.open(
     address,
     { ...registrant("ada", 1000), region: "eu-west-1" },
-    PATIENT,
+    LONG_TIMEOUTS,
   );
   clock.ms = 1500;
   const bob = await Registration.open(address, { ...registrant("bob", 2000), lasting: true });
@@ -92,7 +93,7 @@ ioTest("many processes can register concurrently", async () => {
   const group = await Promise.all(
     Array.from(
       { length: 100 },
-      (_, i) => Registration.open(address, registrant(`p${i}`, 1000 + 2 * i), PATIENT),
+      (_, i) => Registration.open(address, registrant(`p${i}`, 1000 + 2 * i), LONG_TIMEOUTS),
     ),
   );
   assert.equal((await listMembers(address)).length, 100);

@@ -24,8 +24,8 @@ export async function runCheck(
   signals.stop.addEventListener("abort", () => labHosts.kill());
   try {
     await labHosts.open();
-    const resolved = await resolveAliases(inventory, labHosts);
-    return signals.exitCode(await checkHosts(resolved, labHosts, executables, terminal));
+    const resolvedInventory = await resolveAliases(inventory, labHosts);
+    return signals.exitCode(await checkHosts(resolvedInventory, labHosts, executables, terminal));
   } catch (error) {
     if (signals.stop.aborted) return signals.exitCode(EXIT_FAILURE);
     printFailures(error, terminal);

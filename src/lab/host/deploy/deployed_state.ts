@@ -49,10 +49,10 @@ export function parseState(output: string): DeploymentState {
     );
   }
   const code = files.get("out/code");
-  const others = new Map<string, string>();
+  const otherOwners = new Map<string, string>();
   for (const role of ROLES) {
     const owners = files.get(`run/${role}.others`);
-    if (owners !== undefined) others.set(role, owners);
+    if (owners !== undefined) otherOwners.set(role, owners);
   }
   const secrets = new Map<string, string | null>();
   for (const role of running.keys()) {
@@ -65,7 +65,7 @@ export function parseState(output: string): DeploymentState {
     running,
     secrets,
     own: new Set(ROLES.filter((role) => files.has(`run/${role}.ours`))),
-    others,
+    others: otherOwners,
     group: running.has("peer")
       ? / --manager '*([^ ']*)/.exec(files.get("run/peer.sh") ?? "")?.[1]
       : undefined,
