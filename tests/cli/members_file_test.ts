@@ -57,7 +57,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   '{"a": "h:1",\n"\\u0061": "h:2"}': "f:2: a is already on line 1",
   '{"a": "h:1",\n"b": "h:1"}': "f:2: h:1 is the address of a on line 1",
   '{\n"a": 5}': 'f:2: expected NAME HOST:PORT, found "\\"a\\": 5"',
-  '{\n"a": {"b": "h:1"}}': 'f:2: there is no "b" here: use name, address, host, port',
+  '{\n"a": {"b": "h:1"}}': 'f:2: unknown field "b": use name, address, host, port',
   '{"a": "h:1"\n"b": "h:2"}': 'f:2: invalid JSON at "\\"b\\": \\"h:2\\"}"',
   '{"a" "h:1"}': 'f:1: invalid JSON at "\\"h:1\\"}"',
   '{"a": "h:1"}\n{': 'f:2: invalid JSON at "{"',

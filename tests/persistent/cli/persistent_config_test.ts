@@ -92,9 +92,8 @@ ioTest("a participant's file may name several coordinators", async () => {
 
 /** What is wrong with a participant's file, and the message for it. */
 const REFUSED: Readonly<Record<string, string>> = {
-  "id=7\nlogfle=a\ncoordinator=h:1":
-    ':2: there is no "logfle" here: use id, log, coordinator, port',
-  "nr7=7\nlog=a\ncoordinator=h:1": ':1: there is no "nr7" here: use id, log, coordinator, port',
+  "id=7\nlogfle=a\ncoordinator=h:1": ':2: unknown field "logfle": use id, log, coordinator, port',
+  "nr7=7\nlog=a\ncoordinator=h:1": ':1: unknown field "nr7": use id, log, coordinator, port',
   "id=7\nlog=a": ":3: expected the coordinator's HOST PORT, found the end of the file",
   "id=7\nlog=\ncoordinator=h:1": ":2: log has no value",
   "id=7\nid=8\nlog=a": ":2: id is given twice",

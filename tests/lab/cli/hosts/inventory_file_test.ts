@@ -147,7 +147,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   [`${A}b us peer address=a`]: "f:2: a:5680 is the address of a on line 1",
   "a,eu,peer,adress=h": 'f:1: "adress" is not a key: use address, port, manager-port, name',
   "host,region,roles,adress\na,eu,peer,h":
-    'f:2: there is no "adress" here: use host, region, roles, address, port, manager-port, name',
+    'f:2: unknown field "adress": use host, region, roles, address, port, manager-port, name',
   "host,region,roles,address\na,eu,compare,peer":
     'f:2: put several roles in quotes: "compare,peer"',
   "host,region,roles,port\na,eu,manager,compare,peer,5690":
