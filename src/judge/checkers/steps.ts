@@ -61,10 +61,10 @@ export class ValueTable {
   /** Returns the number of a value. Equal values have the same number. */
   numberOf(value: unknown): number {
     if (typeof value !== "object" || value === null) {
-      return this.#intern(this.#primitiveIds, value, value);
+      return this.#getOrAddId(this.#primitiveIds, value, value);
     }
     this.#objectIds ??= new Map();
-    return this.#intern(this.#objectIds, canonicalJson(value), value);
+    return this.#getOrAddId(this.#objectIds, canonicalJson(value), value);
   }
 
   /** Returns a value's numeric amount, or NaN if nothing can be added to it. */
@@ -73,7 +73,7 @@ export class ValueTable {
     return value === null ? 0 : typeof value === "number" ? value : NaN;
   }
 
-  #intern<Key>(ids: Map<Key, number>, key: Key, value: unknown): number {
+  #getOrAddId<Key>(ids: Map<Key, number>, key: Key, value: unknown): number {
     let number = ids.get(key);
     if (number === undefined) {
       number = this.#values.length;

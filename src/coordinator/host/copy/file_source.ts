@@ -37,7 +37,7 @@ export class FileSource implements Disposable {
   readonly #reader: SqliteReader;
   readonly #resources: DisposableStack;
   /** Whether the reader sees concurrent writes. If not, the file is read in one transaction. */
-  readonly #seesChanges: boolean;
+  readonly #seesConcurrentWrites: boolean;
   readonly #versionAtOpen: string;
   #isVerified: boolean;
 
@@ -70,7 +70,7 @@ export class FileSource implements Disposable {
     const backupLoss = isBackup ? { after: lastSeq, upTo: lastSeq } : null;
     this.loss = (marker && lossSince(marker, reader)) ?? backupLoss;
     this.#path = path;
-    this.#seesChanges = reader.seesChanges;
+    this.#seesConcurrentWrites = reader.seesChanges;
     this.#versionAtOpen = fileVersion(path);
     this.#isVerified = !hasChecksum(reader.db);
     this.#endTransaction();
@@ -90,7 +90,7 @@ export class FileSource implements Disposable {
     await this.#copyAnswers(sink, snapshot);
     if (this.#reader.store !== store) throw this.#replacedError();
     // A reader without write permission takes no locks, so the file may have changed.
-    if (!this.#seesChanges && fileVersion(this.#path) !== this.#versionAtOpen) {
+    if (!this.#seesConcurrentWrites && fileVersion(this.#path) !== this.#versionAtOpen) {
       throw this.#replacedError();
     }
     return snapshot.state;
@@ -153,7 +153,7 @@ export class FileSource implements Disposable {
   }
 
   #endTransaction(): void {
-    if (this.#seesChanges) this.#reader.renew();
+    if (this.#seesConcurrentWrites) this.#reader.renew();
   }
 
   #replacedError(): Error {

@@ -50,6 +50,7 @@ export function isIntact({ problems, lost, state }: Findings): boolean {
 
 /** The result of a check or a repair. */
 export interface CheckOutcome {
+  /** `"whole"` means intact. These values are part of the `--json` output. */
   readonly result: "whole" | "damaged" | "repaired";
   readonly findings: Findings;
   /** Where a repair has kept the damaged file. */

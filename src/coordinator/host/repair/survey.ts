@@ -65,9 +65,9 @@ export async function surveyRows(
 
   // A message that a member has acknowledged did exist, so its number isn't reused. But if the end
   // of the table is intact, it is just as likely that the cursor is corrupt.
-  const isEndInDoubt = hints.isEndInDoubt || messages.isEndDamaged;
+  const mayBeTruncated = hints.isEndInDoubt || messages.isEndDamaged;
   const acknowledged = Math.max(0, ...members.records.map(({ cursor }) => cursor));
-  const lastSeq = Math.max(messages.last, head.lastSeq, isEndInDoubt ? acknowledged : 0);
+  const lastSeq = Math.max(messages.last, head.lastSeq, mayBeTruncated ? acknowledged : 0);
   const prunedUpTo = findFirstNeededSeq(members, messages, lastSeq, hints) - 1;
   const lost = findGaps(messages, prunedUpTo, lastSeq)
     .flatMap((gap) => unrecorded(gap, history))
@@ -87,7 +87,7 @@ export async function surveyRows(
     // After a restore, the history keeps epochs beyond the end until the next message is stored.
     history.restores.length === 0 ? history.epochs.at(-1)?.after ?? 0 : 0,
   );
-  if (isEndInDoubt || markerLoss !== null || upTo > lastSeq) {
+  if (mayBeTruncated || markerLoss !== null || upTo > lastSeq) {
     lost.push({ what: "end", after: markerLoss?.after ?? lastSeq, upTo });
   }
   if (members.lost !== null) lost.push(members.lost);

@@ -221,11 +221,11 @@ export class StreamAdmin {
     const { stream, bucket } = await this.inspect();
     if (stream !== null && bucket !== null) return;
     if (!this.#hasExisted) {
-      await this.#refuseSimilarNames();
+      await this.#checkSimilarNames();
       await requireWriteAccess(this.#connection, name);
     }
     const replicas = stream?.config.num_replicas ?? this.newReplicas;
-    await this.#refuseAccountLimits(replicas, stream === null && bucket === null);
+    await this.#checkAccountLimits(replicas, stream === null && bucket === null);
     try {
       if (stream === null) {
         await this.#manager.streams.add({
@@ -265,10 +265,10 @@ export class StreamAdmin {
     const { stream, bucket } = await this.inspect();
     const isNew = stream === null && bucket === null;
     const replicas = this.newReplicas;
-    if (!this.#hasExisted) await this.#refuseSimilarNames();
+    if (!this.#hasExisted) await this.#checkSimilarNames();
     await requireWriteAccess(this.#connection, name);
     if (!isNew) await requireDeleteAccess(this.#connection, name);
-    await this.#refuseAccountLimits(replicas, isNew);
+    await this.#checkAccountLimits(replicas, isNew);
     await this.#requireSpace(bytes, stream);
     if (bucket !== null) {
       if (whyUnsafe(name, "bucket", { ...bucket.config }, replicas) === null) return;
@@ -329,7 +329,7 @@ export class StreamAdmin {
     if (parts.stream === null && parts.bucket === null) return;
     await requireWriteAccess(this.#connection, this.#location.name);
     await requireDeleteAccess(this.#connection, this.#location.name);
-    await this.#refuseAccountLimits(this.newReplicas, false);
+    await this.#checkAccountLimits(this.newReplicas, false);
     if (this.newReplicas > 1) await this.#tryPlacement();
     for (const part of ["bucket", "stream"] as const) {
       if (parts[part] !== null) await this.#delete(streamName(this.#location.name, part));
@@ -387,7 +387,7 @@ export class StreamAdmin {
    * A server stores each stream in a folder of the same name, and doesn't check whether its file
    * system ignores case, as is usual on macOS and Windows. Clients can't detect that.
    */
-  async #refuseSimilarNames(): Promise<void> {
+  async #checkSimilarNames(): Promise<void> {
     const ownNames = PARTS.map((part) => streamName(this.#location.name, part));
     const names = await ifPermitted(() => Array.fromAsync(this.#manager.streams.names())) ?? [];
     const similarName = names.find((name) =>
@@ -450,7 +450,7 @@ export class StreamAdmin {
    *
    * @param isNew Whether both parts have yet to be created.
    */
-  async #refuseAccountLimits(replicas: number, isNew: boolean): Promise<void> {
+  async #checkAccountLimits(replicas: number, isNew: boolean): Promise<void> {
     const account = await ifPermitted(() => this.#manager.getAccountInfo());
     if (account === null) return;
     const { limits, streams } = findTier(account, replicas) ?? account;

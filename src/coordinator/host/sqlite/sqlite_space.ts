@@ -61,7 +61,7 @@ export class DiskSpace {
   #stepBytes = 0;
   /** The latest refusal, or null once there is space again. */
   #refusal: Refusal | null = null;
-  #isShort = false;
+  #isLowOnSpace = false;
 
   constructor(path: string, reserve: DiskReserve, file: DiskSpaceFile) {
     this.#path = path;
@@ -71,7 +71,7 @@ export class DiskSpace {
 
   /** Whether disk space is short, so that transactions and the WAL should stay small. */
   get isShort(): boolean {
-    return this.#isShort;
+    return this.#isLowOnSpace;
   }
 
   /** Why messages are refused, or null if they are accepted. */
@@ -101,7 +101,7 @@ export class DiskSpace {
 
   /** Releases the reserve and empties the WAL, for a write that ran out of space. */
   free(): void {
-    this.#isShort = true;
+    this.#isLowOnSpace = true;
     this.#availableBytes = 0;
     this.#reserve.release();
     this.#file.emptyWal();
@@ -115,7 +115,7 @@ export class DiskSpace {
   /** Checks whether a full store has space again. Call it about once per second. */
   maintain(): void {
     if (this.#refusal !== null && isRecent(this.#refusal)) return;
-    if (this.#isShort) this.#allocate(MIN_STEP_BYTES);
+    if (this.#isLowOnSpace) this.#allocate(MIN_STEP_BYTES);
     else this.#reserve.grow(RESERVE_BYTES);
     this.#availableBytes = this.#stepBytes = 0;
   }
@@ -123,7 +123,7 @@ export class DiskSpace {
   /** Keeps only what the next start needs, and frees space for the final checkpoint. */
   beforeClosing(): void {
     this.#reserve.shrink(RESERVE_BYTES);
-    if (this.#isShort) this.#reserve.release();
+    if (this.#isLowOnSpace) this.#reserve.release();
   }
 
   #findSpace(bytes: number): string | null {
@@ -150,7 +150,7 @@ export class DiskSpace {
   /** Under load, tries to reserve twice as much as last time without freeing anything. */
   #allocateMore(bytes: number): boolean {
     const stepBytes = Math.min(2 * this.#stepBytes, MAX_STEP_BYTES);
-    if (this.#isShort || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
+    if (this.#isLowOnSpace || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
       return false;
     }
     this.#availableBytes = this.#stepBytes = stepBytes;
@@ -163,14 +163,14 @@ export class DiskSpace {
   #allocate(bytes: number): string | null {
     let reason = this.#growReserve(bytes);
     // A store that stays full shouldn't release its reserve over and over.
-    if (reason !== null && (!this.#isShort || !this.#file.isCheckpointed())) {
+    if (reason !== null && (!this.#isLowOnSpace || !this.#file.isCheckpointed())) {
       this.free();
       reason = this.#growReserve(bytes);
     }
     for (let step = 0; reason !== null && step < MAX_SHRINK_STEPS && this.#shrink(); step++) {
       reason = this.#growReserve(bytes);
     }
-    this.#isShort = reason !== null;
+    this.#isLowOnSpace = reason !== null;
     this.#availableBytes = this.#stepBytes = reason === null ? bytes : 0;
     if (reason === null) this.#refusal = null;
     else this.#reserve.shrink(RESERVE_BYTES);

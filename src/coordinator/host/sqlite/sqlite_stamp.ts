@@ -99,7 +99,7 @@ export function openMainFile(path: string): DatabaseSync {
 export function openSnapshot(
   path: string,
   timeoutMs: number,
-  isOneSnapshot: boolean,
+  isSingleSnapshot: boolean,
 ): DatabaseSync {
   const open = (parameters: string, settings: string = ""): DatabaseSync => {
     using resources = new DisposableStack();
@@ -112,7 +112,7 @@ export function openSnapshot(
   const hasIndex = existsSync(`${path}-shm`);
   try {
     // SQLite would mistake an unusable WAL for one that keeps changing, and retry for ten seconds.
-    if (hasIndex && isOneSnapshot && hasUsableWal(path)) return open("readonly_shm=1");
+    if (hasIndex && isSingleSnapshot && hasUsableWal(path)) return open("readonly_shm=1");
   } catch {
     // The index needs an update. Any other error recurs below.
   }
