@@ -38,7 +38,7 @@ export class MembershipRules {
     tdMs: Millis,
     log: MessageLog,
     roster: Roster,
-    cursorAfterReconnect: typeof cursorAfterReturn,
+    tdRule: typeof cursorAfterReturn,
     ageIndex: Pick<MessageLog, "firstSince">,
     presence: Presence,
     recovery: Recovery,
@@ -49,7 +49,7 @@ export class MembershipRules {
     this.#tdMs = Math.floor(tdMs);
     this.#log = log;
     this.#roster = roster;
-    this.#cursorAfterReconnect = cursorAfterReconnect;
+    this.#cursorAfterReconnect = tdRule;
   }
 
   /**

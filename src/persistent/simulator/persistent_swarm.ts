@@ -144,7 +144,7 @@ function drawLimits(
   random: Random,
   { cutMaxMs, sleepMaxMs, delayMeanMs }: PersistentFaults,
 ): Partial<CoordinatorLimits> {
-  const limits: Partial<Record<keyof CoordinatorLimits, number>> = {};
+  const limits: { -readonly [Name in keyof CoordinatorLimits]?: number } = {};
   if (random.chance(0.6)) {
     const heartbeatMs = 100 + random.below(200);
     limits.heartbeatMs = heartbeatMs;

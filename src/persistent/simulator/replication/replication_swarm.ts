@@ -113,7 +113,7 @@ function maxRetryAgeMs(faults: PersistentFaults, heartbeatMs: number): number {
  * entries to reach.
  */
 function drawLimits(random: Random): SimulatedLimits {
-  const limits: Partial<Record<keyof SimulatedLimits, number>> = {};
+  const limits: { -readonly [Name in keyof SimulatedLimits]?: number } = {};
   if (random.chance(0.5)) {
     limits.pingMs = 50 + random.below(200);
     limits.silenceMs = 2 * limits.pingMs + random.below(1000);
