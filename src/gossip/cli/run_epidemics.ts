@@ -175,7 +175,7 @@ function comparedMeasures(row: EpidemicRow) {
 }
 
 function formatComparison({ title, rows }: EpidemicTable, terminal: Terminal): string {
-  const header = ["k", ..."residue paper  traffic paper  last paper ".split(" ")];
+  const header = ["k", "residue", "paper", "", "traffic", "paper", "", "last", "paper", ""];
   const cells = rows.map((row) => [
     String(row.k),
     ...comparedMeasures(row).flatMap(({ measure, mean, paper }) => [

@@ -428,22 +428,22 @@ export class GossipNode {
       isAnyNew = true;
     }
     this.#sendReceipts();
-    const say = (body: GossipBody) => this.#send(address, body);
-    this.#antiEntropy.supplied(message, isAnyNew, this.#now, say);
+    const reply = (body: GossipBody) => this.#send(address, body);
+    this.#antiEntropy.supplied(message, isAnyNew, this.#now, reply);
   }
 
   /** Stores a received rumor. Returns whether it was new. */
-  #accept(rumor: Rumor, isByRumor: boolean): boolean {
+  #accept(rumor: Rumor, isByMongering: boolean): boolean {
     const isNew = this.#seen.add(rumor);
     if (!isNew && this.#rules.remembersSeen) {
-      if (isByRumor) this.#arrivals.recordDuplicate(rumor, this.#now);
+      if (isByMongering) this.#arrivals.recordDuplicate(rumor, this.#now);
       return false;
     }
     this.#requestedRumors.received(toRumorKey(rumor));
     this.#storeAndDeliver(rumor);
     this.#hopsSum += rumor.hops;
     this.#maxHops = Math.max(this.#maxHops, rumor.hops);
-    this.#arrivals.recordFirst(rumor, isByRumor, this.#now);
+    this.#arrivals.recordFirst(rumor, isByMongering, this.#now);
     return isNew;
   }
 

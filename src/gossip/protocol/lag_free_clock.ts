@@ -22,7 +22,7 @@ export class LagFreeClock {
 
   /**
    * @param toleranceMs Delays up to this don't count as lag.
-   * @param readMs How long a process reads pending messages after a lag, before it acts on
+   * @param catchUpMs How long a process reads pending messages after a lag, before it acts on
    * timeouts.
    */
   constructor(toleranceMs: Millis, catchUpMs: Millis, now: Millis) {

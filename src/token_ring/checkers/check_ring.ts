@@ -294,12 +294,12 @@ class RotationChecker {
     const { asked } = this.#waiters.get(request)!;
     this.#waiters.delete(request);
     if (asked.at <= this.#arrivedAt[node]!) return null;
-    for (const { asked: other } of this.#waiters.values()) {
-      const since = Math.max(other.at, this.#history.settledAt);
-      if (other.node === node || since + this.#history.noticeMs >= asked.at) continue;
+    for (const { asked: earlier } of this.#waiters.values()) {
+      const since = Math.max(earlier.at, this.#history.settledAt);
+      if (earlier.node === node || since + this.#history.noticeMs >= asked.at) continue;
       const witness = `node ${node} got the lock at ${formatTime(at)} for a request made at ` +
-        `${formatTime(asked.at)}, when the token was there and node ${other.node} had been ` +
-        `waiting for it since ${formatTime(other.at)}`;
+        `${formatTime(asked.at)}, when the token was there and node ${earlier.node} had been ` +
+        `waiting for it since ${formatTime(earlier.at)}`;
       return findingAt({ node, at }, witness);
     }
     return null;

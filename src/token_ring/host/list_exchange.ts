@@ -248,7 +248,8 @@ export class ListExchange {
     isQuestion: boolean,
     to: Address,
   ): void {
-    const { self: from, leaseMs, machines: { length: size }, group } = this.#host;
+    const { self: from, leaseMs, machines, group } = this.#host;
+    const size = machines.length;
     for (const part of parts) {
       this.#host.send(encodeListPart({ group, from, leaseMs, isQuestion, size, ...part }), to);
     }

@@ -12,26 +12,26 @@ const MAX_LISTED_DIFFERENCES = 3;
  * 10.0.0.4:6001". Returns null if they are the same.
  */
 export function describeDifferences(theirs: RingConfig, ours: RingConfig): string | null {
-  const its = addressesByName(theirs);
-  const own = addressesByName(ours);
+  const theirAddresses = addressesByName(theirs);
+  const ourAddresses = addressesByName(ours);
   const differences: string[] = [];
   if (theirs.leaseMs !== ours.leaseMs) {
-    const its = formatDuration(theirs.leaseMs);
-    const own = formatDuration(ours.leaseMs);
-    differences.push(`its --lease is ${its}, not ${own}`);
+    const theirLease = formatDuration(theirs.leaseMs);
+    const ourLease = formatDuration(ours.leaseMs);
+    differences.push(`its --lease is ${theirLease}, not ${ourLease}`);
   }
-  for (const [name, address] of its) {
-    const ownAddress = own.get(name);
-    if (ownAddress === undefined) {
+  for (const [name, address] of theirAddresses) {
+    const ourAddress = ourAddresses.get(name);
+    if (ourAddress === undefined) {
       differences.push(`its machines file also lists ${name} at ${address}`);
-    } else if (ownAddress !== address) {
-      differences.push(`its machines file has ${name} at ${address}, not ${ownAddress}`);
+    } else if (ourAddress !== address) {
+      differences.push(`its machines file has ${name} at ${address}, not ${ourAddress}`);
     }
   }
-  for (const name of own.keys()) {
-    if (!its.has(name)) differences.push(`its machines file doesn't list ${name}`);
+  for (const name of ourAddresses.keys()) {
+    if (!theirAddresses.has(name)) differences.push(`its machines file doesn't list ${name}`);
   }
-  if (its.size < theirs.machines.length) {
+  if (theirAddresses.size < theirs.machines.length) {
     differences.push("its machines file lists a machine twice");
   }
   if (differences.length === 0) return null;

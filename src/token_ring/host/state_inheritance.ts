@@ -100,7 +100,7 @@ export function inherit(
     : [];
   let lists = initialLists(owner);
   for (const file of ownFiles) lists = mergeLists(lists, listsAfterChange(file, owner));
-  const otherFloor = Math.max(0, ...[...unrelated, ...predecessors].map(epochFloorAfter));
+  const otherRingsEpochFloor = Math.max(0, ...[...unrelated, ...predecessors].map(epochFloorAfter));
   // Only at the first start: later, a higher floor would supersede a running ring's token at each
   // restart.
   if (ownFiles.length === 0) {
@@ -118,7 +118,7 @@ export function inherit(
   return {
     vote: { epoch, candidate },
     lists,
-    otherFloor: ownFiles.length === 0 ? 0 : otherFloor,
+    otherFloor: ownFiles.length === 0 ? 0 : otherRingsEpochFloor,
     promised: [
       ...votes,
       ...unknownListFiles.map((other) => ({ ...other, leaseMs: owner.leaseMs })),

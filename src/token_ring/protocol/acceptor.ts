@@ -30,7 +30,7 @@ export class Acceptor {
   #vote: Vote;
   /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
   #highestEpoch: number;
-  /** The node doesn't vote before both have passed. */
+  /** When the support for other nodes, and for this one, expires. Voting waits for both. */
   #supportsOthersUntil: Millis;
   #supportsSelfUntil: Millis = -Infinity;
 

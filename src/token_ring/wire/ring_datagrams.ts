@@ -202,7 +202,7 @@ const last = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count });
 function messageLayouts(
   node: Check<ProcessId>,
   size: number,
-  isSealed: boolean,
+  isEncrypted: boolean,
 ): MessageTuples<RingMessage> {
   const next = nullable(node);
   const nodes = array(node, size);
@@ -243,7 +243,7 @@ function messageLayouts(
     },
     support: { epoch, incarnation, sentAt: clock, isLease: boolean },
     propose: { epoch, incarnation, last },
-    promise: isSealed
+    promise: isEncrypted
       ? { ...promise, candidate: node }
       : promise as MessageFields<RingMessage>["promise"],
     refuse: { epoch, promised: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },

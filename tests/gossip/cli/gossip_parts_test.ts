@@ -169,9 +169,9 @@ Deno.test("an invalid command is refused with a reason", () => {
   for (const [line, word, reason] of cases) {
     const { session, did, streams } = sessionOf();
     session.feed(line);
-    const [{ event, command, reason: told }] = streams.events as [PrintedEvent];
+    const [{ event, command, reason: actualReason }] = streams.events as [PrintedEvent];
     assert.deepEqual([event, command, did], ["error", word, []], line);
-    assert.match(String(told), reason);
+    assert.match(String(actualReason), reason);
   }
 });
 

@@ -320,6 +320,6 @@ if (import.meta.main) {
     seed,
     onProgress: say,
   });
-  say(`everybody had everything, once, in the end: ${JSON.stringify(result)}`);
+  say(`all nodes received every rumor exactly once: ${JSON.stringify(result)}`);
   if (result.falseAlarms > 0) Deno.exit(1);
 }

@@ -299,9 +299,9 @@ ioTest("the bounds in the help are the ones enforced", async () => {
     ["--anti-entropy", ["99ms", "61m"]],
   ];
   for (const [option, values] of cases) {
-    const told = new RegExp(` ${option} [A-Z].*?from (\\w+ to \\w+)`).exec(help)?.[1];
-    assert.ok(told !== undefined, option);
-    const complaint = new RegExp(`${option}: expected .* from ${told}, got`);
+    const documentedRange = new RegExp(` ${option} [A-Z].*?from (\\w+ to \\w+)`).exec(help)?.[1];
+    assert.ok(documentedRange !== undefined, option);
+    const complaint = new RegExp(`${option}: expected .* from ${documentedRange}, got`);
     for (const value of values) {
       assertRefused(await runHere(network.words("a", option, value)), 2, complaint);
     }

@@ -36,7 +36,7 @@ testCampaign(SWARM, {
     ["--nodes 1", '--nodes: expected a whole number from 2 to 200, got "1"'],
     ["--k 1..3", '--k: expected a whole number from 1 to 1000, got "1..3"'],
     ["--delay-mean 2ms --delay-min 5ms", "--delay-mean must not be below --delay-min"],
-    ["--probe-timeout 2s --probe-interval 1s", "--probe-timeout: is above --probe-interval"],
+    ["--probe-timeout 2s --probe-interval 1s", "--probe-timeout must not exceed --probe-interval"],
     ["--feedback --blind", "--feedback and --blind cannot be used together"],
     ["--trials 5", "--swarm and --trials cannot be used together"],
   ],

@@ -277,7 +277,7 @@ Deno.test("a ping for another node is sent, and its ack is relayed once", () => 
   bench.detector.receivePingRequest(request, "ben:1");
   assert.deepEqual(bench.take(), ["ping ada 1 to ada:1"]);
   bench.detector.receiveAck({ type: "ack", target: "cyd", probe: 1 });
-  assert.deepEqual(bench.take(), [], "that was somebody else");
+  assert.deepEqual(bench.take(), [], "that was a different node");
   for (let i = 0; i < 2; i++) bench.detector.receiveAck({ type: "ack", target: "ada", probe: 1 });
   assert.deepEqual(bench.take(), ["ack ada 77 to ben:1"]);
 });

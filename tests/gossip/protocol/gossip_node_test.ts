@@ -137,7 +137,7 @@ Deno.test("a node that a rumor missed gets it soon after the rumor has cooled", 
     late.push(network.now - before);
     for (const node of network.running) missed += network.node(node).status.supplied;
   }
-  assert.ok(missed > 0, "telling alone reaches everybody");
+  assert.ok(missed > 0, "rumor mongering alone reaches all nodes");
   const slowQuarter = Math.floor(0.75 * late.length);
   assert.ok(late.toSorted((a, b) => a - b)[slowQuarter]! < 4000, late.join(" "));
 });
@@ -210,9 +210,11 @@ Deno.test("thousands of simultaneous rumors reach all nodes, without being resen
   runUntilAllHave(network, texts);
   network.run(30_000);
   assertOnceEach(network);
-  let told = 0;
-  for (const message of network.sent) if (message.type === "push") told += message.rumors.length;
-  assert.ok(told < 60 * texts.length, `each ${told / texts.length} times`);
+  let sentCount = 0;
+  for (const message of network.sent) {
+    if (message.type === "push") sentCount += message.rumors.length;
+  }
+  assert.ok(sentCount < 60 * texts.length, `each ${sentCount / texts.length} times`);
 });
 
 Deno.test("a large rumor is offered, and sent about once to each node", () => {

@@ -45,7 +45,11 @@ Deno.test("a call before the expected time is no lag, however long ago the last 
   clock.expect(Infinity);
   assert.equal(clock.at(100_000), 100_000);
   clock.expect(50_000);
-  assert.equal(clock.at(100_050), 100_050, "it could not be called before it was told to");
+  assert.equal(
+    clock.at(100_050),
+    100_050,
+    "a deadline that was already past when set causes no lag",
+  );
 });
 
 Deno.test("rounding never makes the host call too early", () => {

@@ -44,13 +44,13 @@ function isKnownElsewhere(network: VirtualGossip): boolean {
 }
 
 /** Returns seeds; `usual` is their number in a test of the default length. */
-function seeds(usual: number): number[] {
-  return Array.from({ length: effort(usual) }, (_, i) => i + 1);
+function seeds(defaultCount: number): number[] {
+  return Array.from({ length: effort(defaultCount) }, (_, i) => i + 1);
 }
 
 // --- joining
 
-Deno.test("from a chain of nodes that know one other each, everybody knows everybody", () => {
+Deno.test("starting from a chain in which each node knows one other, all nodes discover each other", () => {
   for (const seed of seeds(8)) {
     const network = newNetwork({ seed, loss: 0.1, delayMs: [0, 50] });
     const size = 2 + 2 * seed;
@@ -429,7 +429,7 @@ Deno.test("a node restarted on another machine replaces its earlier process", ()
 
 // --- names
 
-Deno.test("of two with one name the later one stays, and the other is told once", () => {
+Deno.test("in a name conflict the later process stays, and the other is notified once", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(8, { seed });
     network.boot("n3", "n2", { at: "elsewhere" });

@@ -132,12 +132,12 @@ Deno.test("a rumor that is learned again starts with a count of 0", () => {
 
 Deno.test("rumors may cool during an iteration without others being skipped", () => {
   const mongering = makeMongering({ reaction: "blind", k: 1 }, "a", "b", "c");
-  const told: string[] = [];
+  const sent: string[] = [];
   for (const rumor of mongering.hot) {
-    told.push(rumor);
+    sent.push(rumor);
     mongering.sent(rumor);
   }
-  assert.deepEqual(told, ["a", "b", "c"]);
+  assert.deepEqual(sent, ["a", "b", "c"]);
   assert.ok(mongering.isIdle);
 });
 

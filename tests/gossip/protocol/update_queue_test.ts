@@ -16,9 +16,9 @@ function names(records: readonly MemberRecord[]): string {
 
 /** Returns how often an update is transmitted before it is dropped. */
 function countTransmits(queue: UpdateQueue, members: number, now: number): number {
-  let told = 0;
-  while (queue.take(members, now).length > 0) told++;
-  return told;
+  let transmitted = 0;
+  while (queue.take(members, now).length > 0) transmitted++;
+  return transmitted;
 }
 
 Deno.test("an epidemic needs ceil(log2(n + 1)) rounds", () => {
@@ -71,7 +71,7 @@ Deno.test("an update is urgent until it was transmitted twice as often as an epi
   const queue = new UpdateQueue(KEEP_MS);
   assert.equal(queue.isUrgent(50), false);
   queue.add(record("ada"), 0);
-  for (let told = 0; told < 2 * epidemicRounds(50); told++) {
+  for (let transmitted = 0; transmitted < 2 * epidemicRounds(50); transmitted++) {
     assert.equal(queue.isUrgent(50), true);
     queue.take(50, 0);
   }
@@ -98,11 +98,11 @@ Deno.test("when the queue overflows, the most transmitted update is dropped", ()
   for (let i = 2; i < MAX_QUEUED; i++) queue.add(record(`n${i}`), 0);
   queue.add(record("cyd"), 0);
   assert.equal(queue.size, MAX_QUEUED);
-  const told = Array.from(
+  const transmitted = Array.from(
     { length: MAX_QUEUED / MAX_UPDATES_PER_MESSAGE },
     () => names(queue.take(6, 0)),
   );
-  assert.equal(told[0], "ben n2 n3 n4 n5 n6 n7 n8");
-  assert.ok(told.at(-1)!.endsWith(" cyd"));
-  assert.ok(!told.join(" ").includes("ada"));
+  assert.equal(transmitted[0], "ben n2 n3 n4 n5 n6 n7 n8");
+  assert.ok(transmitted.at(-1)!.endsWith(" cyd"));
+  assert.ok(!transmitted.join(" ").includes("ada"));
 });

@@ -130,15 +130,15 @@ export class VirtualGossip extends VirtualWorld {
     if (at !== name) this.#shared.add(name);
     const run = ++this.#boots;
     const identity = { name, address: addressOf(at), run, incarnation };
-    const told = { heard: [] as Rumor[], up: new Set<NodeName>() };
+    const outputs = { heard: [] as Rumor[], up: new Set<NodeName>() };
     const process = new VirtualProcess(this, () =>
       new GossipNode(
         { ...KNOBS, ...this.#knobs, ...knobs, ...identity },
-        this.#outbox(name, at, told),
+        this.#outbox(name, at, outputs),
         new Random([this.#seed, run]),
         this.now,
       ));
-    this.#nodes.set(at, { process, ...told });
+    this.#nodes.set(at, { process, ...outputs });
     if (contact !== undefined) this.join(at, contact);
   }
 
@@ -235,15 +235,15 @@ export class VirtualGossip extends VirtualWorld {
 
   // --- the nodes' outputs
 
-  #outbox(name: NodeName, at: string, told: Omit<VirtualNode, "process">): GossipOutbox {
+  #outbox(name: NodeName, at: string, outputs: Omit<VirtualNode, "process">): GossipOutbox {
     return {
       send: (address, message) => this.#send(at, machineOf(address), message),
       check: (address) => this.#check(at, machineOf(address)),
-      heard: (rumor) => told.heard.push(rumor),
+      heard: (rumor) => outputs.heard.push(rumor),
       peer: (peer, isUp) => {
-        assert.notEqual(told.up.has(peer), isUp, `${peer} changes for ${at}`);
-        if (isUp) told.up.add(peer);
-        else told.up.delete(peer);
+        assert.notEqual(outputs.up.has(peer), isUp, `${peer} changes for ${at}`);
+        if (isUp) outputs.up.add(peer);
+        else outputs.up.delete(peer);
         this.events.push({ at: this.now, node: name, peer, isUp });
       },
       displaced: () => {

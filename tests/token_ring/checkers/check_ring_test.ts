@@ -15,6 +15,7 @@ import type {
   LockGranted,
   RingEvent,
   RingHistory,
+  RingNodeState,
   TokenArrived,
 } from "../../../src/token_ring/history/ring_history.ts";
 import { effort } from "../../effort.ts";
@@ -54,7 +55,7 @@ class HistoryBuilder {
   }
 
   history(change: Partial<RingHistory> = {}): RingHistory {
-    const known = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
+    const known: RingNodeState = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
     return {
       nodes: NODES,
       events: this.events,
@@ -297,7 +298,7 @@ Deno.test("a ring takes too long to create a token after the faults have ended",
 });
 
 Deno.test("a node still reports no quorum at the end", () => {
-  const known = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
+  const known: RingNodeState = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
   assert.deepEqual(round().check({ finalStates: [known, { ...known, isCutOff: true }, known] }), [
     "alive: at the end, node 1 reported no quorum",
   ]);

@@ -179,8 +179,7 @@ if (import.meta.main) {
   say(`now ${values.rounds} faults, --seed ${seed}`);
   const result = await storm(Number(values.rounds), seed, say);
   say(
-    `none in another's way, none lost that never ran, everybody served in the end: ${
-      JSON.stringify(result)
-    }`,
+    "no overlapping holders, no lock lost by a command that never ran, and all requests served: " +
+      `${JSON.stringify(result)}`,
   );
 }

@@ -116,8 +116,8 @@ Deno.test("unlocked is reported before the lock is released, and only by its hol
   for (const line of ["start", "lock", "unlock", "lock"]) session.feed(line);
   node.listener!.granted(7, Infinity);
   session.feed("unlock");
-  const told = streams.events.map(({ event }) => event);
-  assert.deepEqual(told, ["ok", "ok", "ok", "ok", "locked", "ok", "unlocked"]);
+  const eventNames = streams.events.map(({ event }) => event);
+  assert.deepEqual(eventNames, ["ok", "ok", "ok", "ok", "locked", "ok", "unlocked"]);
   assert.deepEqual(node.did, ["start", "lock", "unlock", "lock", "unlock"]);
 });
 

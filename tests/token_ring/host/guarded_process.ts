@@ -109,7 +109,7 @@ export interface GuardedEnding {
   readonly code: number;
   readonly stdout: string;
   /** The process's report of the command's exit. */
-  readonly ended: unknown;
+  readonly ended: (CommandExit & { readonly event: string }) | null;
 }
 
 /** Further options for the plan. */

@@ -228,10 +228,10 @@ ioTest("with other machines, a node remembers its vote and its previous list", a
     { ...await makeOwner("a 11", "b 12", "c 13"), bound: OWNER.bound },
   ];
   for (const owner of changes) {
-    for (const isUsual of [true, false]) {
+    for (const isDefault of [true, false]) {
       using state = new StateFolder();
       const open = (owner: VoteFileOwner) =>
-        isUsual ? state.openDefault(owner) : RingVoteFile.open(state.path, owner);
+        isDefault ? state.openDefault(owner) : RingVoteFile.open(state.path, owner);
       const first = await open(OWNER);
       first.storeList(0, false);
       first.store({ epoch: 7, candidate: 2 });

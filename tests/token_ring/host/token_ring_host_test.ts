@@ -71,16 +71,16 @@ class Nodes implements AsyncDisposable {
   private constructor(
     readonly folder: string,
     readonly machines: readonly RingMachine[],
-    readonly paceMs: number,
+    readonly idleHoldMs: number,
   ) {}
 
-  static async open(count: number, paceMs = 10): Promise<Nodes> {
+  static async open(count: number, idleHoldMs = 10): Promise<Nodes> {
     const folder = await Deno.makeTempDir({ prefix: "mpcomm-nodes-" });
     const machines = Array.from({ length: count }, (_, i) => ({
       name: `n${i}`,
       address: { host: "127.0.0.1", port: freePort() },
     }));
-    const all = new Nodes(folder, machines, paceMs);
+    const all = new Nodes(folder, machines, idleHoldMs);
     for (let self = 0; self < count; self++) await all.openNode(self);
     return all;
   }
@@ -91,7 +91,7 @@ class Nodes implements AsyncDisposable {
       self,
       next: null,
       leaseMs: LEASE_MS,
-      paceMs: this.paceMs,
+      paceMs: this.idleHoldMs,
       stateFile: `${this.folder}/${self}.json`,
       onEvent: (event) => {
         this.events.push(event);

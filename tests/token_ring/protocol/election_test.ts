@@ -55,7 +55,7 @@ Deno.test("without a majority of pre-votes, a node asks for no votes", () => {
   }
 });
 
-Deno.test("the answers to a pre-vote tell the candidate which epoch to ask for", () => {
+Deno.test("the answers to a pre-vote give the candidate the epoch to ask for", () => {
   const { election: one } = election(4);
   const now = one.deadline;
   one.advance(NOTHING, 0, now);
@@ -229,7 +229,7 @@ Deno.test("a voter gives its candidate less time than the election timeout", () 
   assert.ok(one.deadline >= 200 + times.campaignMaxMs);
   assert.ok(one.deadline <= 200 + 2 * times.campaignMaxMs);
   one.resetTimer(300);
-  assert.ok(one.deadline >= 300 + times.electionTimeoutMs, "with a sign, patience is as before");
+  assert.ok(one.deadline >= 300 + times.electionTimeoutMs, "a heartbeat restores the full timeout");
 });
 
 Deno.test("after the last epoch there are no more, and no deadline", () => {

@@ -28,15 +28,15 @@ function node(history: Partial<ListHistory>, isQuarantined = false) {
   };
   const change = new ListChange(options, outbox as TokenRingOutbox, 0);
   const report = (from: number, fields: Partial<ListReport> = {}) => {
-    const usual = { to: INCARNATION, floor: 0, isEstablished: false, ids: [from], previous: [] };
-    change.reported(from, { type: "report", ...usual, ...fields }, 1);
+    const defaults = { to: INCARNATION, floor: 0, isEstablished: false, ids: [from], previous: [] };
+    change.reported(from, { type: "report", ...defaults, ...fields }, 1);
   };
   return { change, said, report };
 }
 
 Deno.test("a node waits for a majority of its previous list, and takes the highest floor", () => {
   const { change, said, report } = node({ previous: [THREE], floor: 4 });
-  for (const newcomer of [3, 4]) report(newcomer);
+  for (const joiner of [3, 4]) report(joiner);
   assert.deepEqual(change.wait, { reason: "previous-list", missing: [1, 2], needed: 1 });
   report(1, { previous: [THREE], floor: 9 });
   assert.deepEqual([change.wait, said], [null, [[9, true]]]);

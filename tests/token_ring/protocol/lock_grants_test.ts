@@ -31,22 +31,22 @@ const TOKEN: Token = {
 
 /** The lock at a node, and its outputs. */
 function lockAtNode(): { grants: LockGrants; told: unknown[][] } {
-  const told: unknown[][] = [];
-  const tell = (what: string) => (...words: unknown[]) => void told.push([what, ...words]);
+  const outputs: unknown[][] = [];
+  const record = (method: string) => (...args: unknown[]) => void outputs.push([method, ...args]);
   const outbox: TokenRingOutbox = {
-    send: tell("send"),
-    store: tell("store"),
-    storeList: tell("storeList"),
-    arrived: tell("arrived"),
-    viewChanged: tell("viewed"),
-    quorum: tell("quorum"),
-    granted: tell("granted"),
-    extended: tell("extended"),
-    lost: tell("lost"),
-    busy: tell("busy"),
-    left: tell("left"),
+    send: record("send"),
+    store: record("store"),
+    storeList: record("storeList"),
+    arrived: record("arrived"),
+    viewChanged: record("viewed"),
+    quorum: record("quorum"),
+    granted: record("granted"),
+    extended: record("extended"),
+    lost: record("lost"),
+    busy: record("busy"),
+    left: record("left"),
   };
-  return { grants: new LockGrants(OPTIONS, outbox, NEEDED_MS), told };
+  return { grants: new LockGrants(OPTIONS, outbox, NEEDED_MS), told: outputs };
 }
 
 /** Two of three support the token since then. */
@@ -55,7 +55,7 @@ function support(grants: LockGrants, sentAt: number): void {
 }
 
 Deno.test("a grant needs enough lease for its user to be warned of the expiry", () => {
-  const { grants, told } = lockAtNode();
+  const { grants, told: outputs } = lockAtNode();
   grants.queue.add(7);
   assert.deepEqual([grants.isWanted, grants.isDue], [true, false], "the token hasn't come");
   grants.queue.scheduleAll();
@@ -67,53 +67,53 @@ Deno.test("a grant needs enough lease for its user to be warned of the expiry", 
   assert.equal(grants.mayGrant({ ...TOKEN, epoch: 3 }, 0), false, "that is another token's lease");
   const granted = grants.grant(TOKEN);
   assert.equal(granted.grants, TOKEN.grants + 1);
-  assert.deepEqual(told, [["granted", 7, fencingNumber(granted), SPAN_MS]]);
+  assert.deepEqual(outputs, [["granted", 7, fencingNumber(granted), SPAN_MS]]);
   assert.deepEqual([grants.isInUse, grants.isNeeded, grants.isWanted], [true, true, false]);
 });
 
 Deno.test("more support extends the grant in use, and without it the grant is lost", () => {
-  const { grants, told } = lockAtNode();
+  const { grants, told: outputs } = lockAtNode();
   grants.queue.add(7);
   grants.queue.scheduleAll();
   support(grants, 0);
   grants.grant(TOKEN);
-  told.length = 0;
+  outputs.length = 0;
   support(grants, 300);
-  assert.deepEqual(told, [["extended", 7, 300 + SPAN_MS]]);
+  assert.deepEqual(outputs, [["extended", 7, 300 + SPAN_MS]]);
   assert.equal(grants.deadline, 300 + SPAN_MS);
   grants.expire(300 + SPAN_MS - 1);
   assert.ok(grants.isInUse);
   grants.expire(300 + SPAN_MS);
   grants.expire(300 + SPAN_MS);
-  assert.deepEqual(told.slice(1), [["lost", 7]]);
+  assert.deepEqual(outputs.slice(1), [["lost", 7]]);
   assert.deepEqual([grants.isInUse, grants.fence, grants.deadline], [false, null, Infinity]);
 });
 
 Deno.test("releasing returns whether the request held the lock", () => {
-  const { grants, told } = lockAtNode();
+  const { grants, told: outputs } = lockAtNode();
   for (const request of [1, 2, 3]) grants.queue.add(request);
   grants.queue.scheduleAll();
   support(grants, 0);
   const once = grants.grant(TOKEN);
-  assert.equal(grants.isDue, false, "somebody uses it");
+  assert.equal(grants.isDue, false, "the lock is in use");
   assert.deepEqual([grants.released(2), grants.released(1)], [false, true]);
   assert.ok(grants.isDue);
   grants.grant(once);
-  assert.deepEqual(told.map(([, request]) => request), [1, 3]);
+  assert.deepEqual(outputs.map(([, request]) => request), [1, 3]);
   assert.equal(grants.queue.size, 0);
 });
 
 Deno.test("at the end nothing waits, nothing is in use, and there is no lease", () => {
-  const { grants, told } = lockAtNode();
+  const { grants, told: outputs } = lockAtNode();
   for (const request of [1, 2]) grants.queue.add(request);
   grants.queue.scheduleAll();
   support(grants, 0);
   grants.grant(TOKEN);
-  told.length = 0;
+  outputs.length = 0;
   grants.end();
   assert.deepEqual([grants.isNeeded, grants.isWanted, grants.fence], [false, false, null]);
   assert.equal(grants.mayGrant(TOKEN, 0), false);
-  assert.deepEqual(told, []);
+  assert.deepEqual(outputs, []);
 });
 
 function queueOf(...requests: number[]): LockQueue {

@@ -195,13 +195,13 @@ Deno.test("a node that has left ignores all input", () => {
   const one = ring.ring(1);
   ring.leave(1);
   ring.runUntil(() => ring.of("left").length === 1);
-  const told = ring.events.length;
+  const eventCount = ring.events.length;
   const { datagrams } = ring;
   one.receive(0, { type: "want", incarnation: 1, next: null }, ring.clock(1));
   one.tick(ring.clock(1) + 10_000);
   one.start(ring.clock(1) + 10_000);
   assert.equal(one.deadline, Infinity);
-  assert.deepEqual([ring.events.length, ring.datagrams], [told, datagrams]);
+  assert.deepEqual([ring.events.length, ring.datagrams], [eventCount, datagrams]);
 });
 
 Deno.test("after all but a minority have left, the lock is not granted, and no quorum is reported", () => {

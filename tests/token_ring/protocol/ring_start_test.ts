@@ -15,7 +15,7 @@ for (const size of [1, 2, 3, 5, 20, 64]) {
     ring.runUntil(() => ring.of("arrived").length >= size + 3, 60_000);
     assertOneToken(ring);
     const round = ring.of("arrived").slice(-size).map(({ node }) => node);
-    assert.deepEqual(round.toSorted((a, b) => a - b), [...Array(size).keys()], "everybody has it");
+    assert.deepEqual(round.toSorted((a, b) => a - b), [...Array(size).keys()], "all nodes have it");
     assert.equal(ring.owners.length, 1);
   });
 

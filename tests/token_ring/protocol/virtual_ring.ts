@@ -123,7 +123,7 @@ export class VirtualRing extends VirtualWorld {
   boot(node: ProcessId): void {
     assert.equal(this.#nodes[node], null, `${node} runs already`);
     const isQuarantined = this.clock(node) < (this.#promisedUntil.get(node) ?? -Infinity);
-    const { size, leaseMs, paceMs, seed, next, rules } = this.#options;
+    const { size, leaseMs, paceMs: idleHoldMs, seed, next, rules } = this.#options;
     const incarnation = ++this.#incarnations;
     const make = () =>
       new TokenRing(
@@ -132,7 +132,7 @@ export class VirtualRing extends VirtualWorld {
           size,
           incarnation,
           leaseMs,
-          paceMs,
+          paceMs: idleHoldMs,
           isQuarantined,
           next: next[node] ?? null,
           vote: this.#votes[node]!,

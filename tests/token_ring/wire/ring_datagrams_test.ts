@@ -140,7 +140,7 @@ const FORGED: Record<string, Uint8Array> = {
   "a view of nobody": forged("token", { 10: [] }),
   "a view that is no array": forged("token", { 10: 7 }),
   "a view of a member and a half": forged("token", { 10: [0, 11, null, 1] }),
-  "a view with somebody twice": forged("token", { 10: [1, 11, null, 1, 12, null] }),
+  "a view with a duplicate member": forged("token", { 10: [1, 11, null, 1, 12, null] }),
   "a view with who is in no file": forged("token", { 10: [3, 11, null] }),
   "a view with a preferred successor outside the file": forged("token", { 10: [0, 11, 3] }),
   "a view with incarnation 0": forged("token", { 10: [0, 0, null] }),

@@ -211,11 +211,10 @@ export class GuardedCommand {
     this.ended.catch(() => {});
     this.#launched = Promise.withResolvers();
     this.#pendingSignals = [];
-    this.#isStarted =
-      this.#wasStartSent =
-      this.#isOverdue =
-      this.#isLockLost =
-        false;
+    this.#isStarted = false;
+this.#wasStartSent = false;
+this.#isOverdue = false;
+this.#isLockLost = false;
   }
 
   #setLease(remainingMs: Millis, countedFrom: Millis): void {
@@ -255,7 +254,8 @@ export class GuardedCommand {
         hasTerminal: guard.hasTerminal,
         ...this.#leaseOnGuardClock(),
       });
-      this.#isRunning = this.#wasStartSent = true;
+      this.#isRunning = true;
+this.#wasStartSent = true;
       for (const signal of this.#pendingSignals) guard.send({ type: "signal", signal });
       await guard.untilDisconnected();
       return await this.#finish(guard);

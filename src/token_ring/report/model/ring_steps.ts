@@ -28,7 +28,7 @@ export function ringViolations({ run }: RingReport): LocatedViolation[] {
 /**
  * Returns a step for each arrival of the token.
  *
- * @param isPart Whether earlier visits were omitted.
+ * @param isTruncated Whether earlier visits were omitted.
  */
 function tokenSteps(
   visits: readonly TokenVisit[],

@@ -16,7 +16,7 @@ const TICKS = "while read up idle </proc/uptime; do echo $up >&9; sleep 0.02; do
 const ASKING_MS = 100;
 
 /** For how long a script with {@linkcode TICKS} has lived, in milliseconds. */
-function lifeMs(ticks: string): number {
+function lifetimeMs(ticks: string): number {
   const times = ticks.split("\n").filter((line) => /^\d/.test(line)).map(Number);
   return 1000 * (times.at(-1)! - times[0]!);
 }
@@ -41,12 +41,14 @@ test("a command that dies of a signal has 128 and its number", async () => {
 
 test("each signal is forwarded to the whole group, once", async () => {
   const signals = ["TERM", "INT", "HUP"] as const;
-  const tell = (who: string) =>
-    signals.map((name) => `trap "echo ${who} ${name} >&9" ${name}; `).join("");
+  const trapScript = (label: string) =>
+    signals.map((name) => `trap "echo ${label} ${name} >&9" ${name}; `).join("");
   // The child runs in the foreground, because a shell shields background jobs from Ctrl-C.
-  const below = `${tell("below")}trap "exit" USR1; echo ready >&9; while :; do sleep 0.05; done`;
+  const below = `${
+    trapScript("below")
+  }trap "exit" USR1; echo ready >&9; while :; do sleep 0.05; done`;
   await using run = await GuardedScript.run(
-    `${tell("above")}trap : USR1; sh -c '${below}'; exit 3`,
+    `${trapScript("above")}trap : USR1; sh -c '${below}'; exit 3`,
   );
   await run.witness.matches(/ready/);
   for (const name of signals) {
@@ -55,10 +57,12 @@ test("each signal is forwarded to the whole group, once", async () => {
   }
   run.command.signal("SIGUSR1");
   assert.deepEqual(await run.ended, { code: 3, signal: null, wasEnded: null });
-  const told = ["above", "below"].flatMap((who) => signals.map((name) => `${who} ${name}`));
+  const expectedLines = ["above", "below"].flatMap((label) =>
+    signals.map((name) => `${label} ${name}`)
+  );
   assert.deepEqual(
     (await run.witness.end()).trimEnd().split("\n").toSorted(),
-    [...told, "ready"].toSorted(),
+    [...expectedLines, "ready"].toSorted(),
   );
 });
 
@@ -91,7 +95,7 @@ test("a parent that is stopped can't keep the command beyond its lease", async (
   // A guard that wakes too late has no time left for SIGTERM.
   if (toleratedMs < ASKING_MS) assert.match(witness, /asked/);
   const latestMs = leaseMs - 50 + toleratedMs;
-  assert.ok(lifeMs(witness) < latestMs, `${lifeMs(witness)} ms, of ${latestMs} ms`);
+  assert.ok(lifetimeMs(witness) < latestMs, `${lifetimeMs(witness)} ms, of ${latestMs} ms`);
   await run.kill("SIGCONT");
   const { code, ended } = await run.end();
   assert.equal(code, 137);
@@ -142,7 +146,7 @@ async function stopGuard(): Promise<void> {
   const [, guard] = await run.witness.matches(/guard (\d+)\n/);
   Deno.kill(Number(guard), "SIGSTOP");
   assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", wasEnded: "lease" });
-  const livedMs = lifeMs(await run.witness.end());
+  const livedMs = lifetimeMs(await run.witness.end());
   const { toleratedMs } = lateness;
   assert.ok(livedMs < leaseMs + toleratedMs, `${livedMs} ms, with ${toleratedMs} ms tolerated`);
 }
