@@ -18,13 +18,16 @@ function makeMongering(
 }
 
 /** Returns the mean number of contacts after which a rumor cools. */
-function meanContacts(options: Partial<MongeringOptions>, happen: "told" | "answered"): number {
+function meanContacts(options: Partial<MongeringOptions>, contact: "sent" | "answered"): number {
   const mongering = makeMongering(options);
   const rumors = 4000;
   let times = 0;
   for (let i = 0; i < rumors; i++) {
     mongering.learn(`${i}`);
-    for (; mongering.isHot(`${i}`); times++) mongering[happen](`${i}`, KNOWN);
+    for (; mongering.isHot(`${i}`); times++) {
+      if (contact === "sent") mongering.sent(`${i}`);
+      else mongering.answered(`${i}`, KNOWN);
+    }
   }
   return times / rumors;
 }
@@ -94,7 +97,7 @@ Deno.test("blind, counter: a rumor is sent k times, whatever the answers are", (
 
 Deno.test("coin: a rumor cools after k contacts on average, but the number varies", () => {
   for (const k of [1, 2, 5]) {
-    const blind = meanContacts({ reaction: "blind", stop: "coin", k }, "told");
+    const blind = meanContacts({ reaction: "blind", stop: "coin", k }, "sent");
     const feedback = meanContacts({ stop: "coin", k }, "answered");
     // The mean of 4000 such numbers has a standard deviation of less than k/63.
     for (const mean of [blind, feedback]) assert.ok(Math.abs(mean - k) <= k / 15, `${k}: ${mean}`);
@@ -160,7 +163,7 @@ Deno.test("a k that is not a positive integer is refused", () => {
 
 Deno.test("for any inputs, a rumor is hot exactly as long as its stopping rule says", () => {
   const rumor = fc.constantFrom("a", "b", "c");
-  const what = fc.constantFrom("learn", "told", "known", "news", "forget");
+  const what = fc.constantFrom("learn", "sent", "known", "fresh", "forget");
   const step = fc.record({ what, rumor });
   const k = fc.integer({ min: 1, max: 4 });
   const reaction = fc.constantFrom("feedback" as const, "blind" as const);
@@ -170,7 +173,7 @@ Deno.test("for any inputs, a rumor is hot exactly as long as its stopping rule s
     const hot = new Map<string, string[]>();
     for (const { what, rumor } of steps) {
       if (what === "learn") mongering.learn(rumor);
-      else if (what === "told") mongering.sent(rumor);
+      else if (what === "sent") mongering.sent(rumor);
       else if (what === "forget") mongering.forget(rumor);
       else mongering.answered(rumor, what === "known");
       if (what === "learn" && !hot.has(rumor)) hot.set(rumor, []);
@@ -183,7 +186,7 @@ Deno.test("for any inputs, a rumor is hot exactly as long as its stopping rule s
 });
 
 function isEnough(happened: string[], k: number, reaction: "feedback" | "blind"): boolean {
-  if (reaction === "blind") return happened.filter((what) => what === "told").length >= k;
-  return happened.slice(happened.lastIndexOf("news") + 1).filter((what) => what === "known")
+  if (reaction === "blind") return happened.filter((what) => what === "sent").length >= k;
+  return happened.slice(happened.lastIndexOf("fresh") + 1).filter((what) => what === "known")
     .length >= k;
 }
